@@ -1,7 +1,7 @@
 /**
  * What takes too long for every run of the suite: 10^6 seals without a repetition, every bit of every artefact flipped,
  * every decoder under fire for minutes. Run: `npm run long:crypto [seals | flips | fuzz ...]`, all without an argument;
- * `PHR_FUZZ_SECONDS` (default 60 a decoder) and `PHR_FUZZ_SEED` go to the fuzzer. Exit code 1 when one fails.
+ * `PHR_FUZZ_SECONDS` (default 60 a decoder) and `PHR_SEED` go to the fuzzer. Exit code 1 when one fails.
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { toHex, utf8 } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
@@ -6,6 +5,7 @@ import type { PhrClient, SearchResult, UploadRecord } from '#node/client';
 import { administratorOf, advanced } from '../../unit/client/changing-clinic.ts';
 import { openClinic } from '../../unit/client/clinic.ts';
 import type { Clinic } from '../../unit/client/clinic.ts';
+import { fc } from '../../seeded.ts';
 
 const CATEGORIES = ['vital-signs', 'laboratory', 'study-heart'];
 const MONTHS = ['1931-02', '1999-12', '2019', '2026-11', '2026-12', '2031-05', 'all'];

@@ -15,8 +15,8 @@ import {
   votesOf,
 } from '#consensus/pbft';
 import type { BlockBody, Message, SignedVote, UnverifiedMessage } from '#consensus/pbft';
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { fc } from '../../seeded.ts';
 
 const hash32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 const anyVote = (kind: SignedVote['kind']): fc.Arbitrary<SignedVote> =>

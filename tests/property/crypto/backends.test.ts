@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { equalBytes, nobleBackend } from '#crypto';
 import { GROUP_ORDER, scalarToBytes } from '../../../crypto/scalar.ts';
 import { flipBit, nativeBackend } from '../../unit/crypto/cast.ts';
+import { fc } from '../../seeded.ts';
 
 const scalar = fc.bigInt({ min: 1n, max: GROUP_ORDER - 1n });
 const small = fc.bigInt({ min: -300n, max: 300n });

@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createChunkCipher, webBodies } from '../../../crypto/record/chunk-cipher.ts';
 import { bytesOf, flipBit, nativeBackend } from '../../unit/crypto/cast.ts';
+import { fc } from '../../seeded.ts';
 
 const dek = bytesOf('dek');
 const native = nativeBackend.bodies!;

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { sha256 as nobleSha256 } from '@noble/hashes/sha2.js';
-import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DOMAIN, hash, sha256 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { nodeSha256 } from '../../../crypto/backend/native/node-digest.ts';
 import { useSha256 } from '../../../crypto/digest.ts';
+import { fc } from '../../seeded.ts';
 
 const parts = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 5 });
 const vector = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'));

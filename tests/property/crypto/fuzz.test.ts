@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   CryptoError,
@@ -41,10 +40,10 @@ import {
   sealFor,
   watch,
 } from '../../unit/crypto/cast.ts';
+import { fc, SEED } from '../../seeded.ts';
 
 /** Time-boxed: seconds a decoder, `PHR_FUZZ_SECONDS` for a long run; the seed is printed with a failure. */
 const SECONDS = Number(process.env['PHR_FUZZ_SECONDS'] ?? 1);
-const SEED = Number(process.env['PHR_FUZZ_SEED'] ?? Date.now() % 2 ** 31);
 
 const laboratory = compartmentOf();
 const sealed = await sealFor([laboratory, compartmentOf({ category: 'imaging' })], bytesOf('a record'));

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as dagCbor from '@ipld/dag-cbor';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CID, equalBytes, fromHex, linkOf } from '#crypto';
 import { plainCbor } from '../../../crypto/backend/native/plain-cbor.ts';
+import { fc } from '../../seeded.ts';
 
 const link = fc
   .uint8Array({ maxLength: 9 })

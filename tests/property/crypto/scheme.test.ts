@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   combine,
@@ -37,6 +36,7 @@ import {
   sealFor,
   watch,
 } from '../../unit/crypto/cast.ts';
+import { fc } from '../../seeded.ts';
 
 const laboratory = compartmentOf();
 

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   concatBytes,
@@ -19,6 +18,7 @@ import {
   wordsOf,
 } from '#crypto/words';
 import { prfOfEach } from '../../../crypto/prf-words.ts';
+import { fc } from '../../seeded.ts';
 
 const bytes32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encode, nobleBackend, toHex } from '#crypto';
 import {
@@ -14,6 +13,7 @@ import {
 import type { BlockContext, LedgerState } from '#consensus/ledger';
 import { backend, person, standardConsortium } from '../../unit/ledger/consortium.ts';
 import { naiveRoot } from './naive-map.ts';
+import { fc } from '../../seeded.ts';
 
 /** Steps that may or may not apply, whatever came before. */
 const STEPS = [

@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '#crypto';
 import { LedgerError, LedgerState, restoreState, verifyProof } from '#consensus/ledger';
 import { naiveRoot } from './naive-map.ts';
+import { fc } from '../../seeded.ts';
 
 /** Keys out of few bits at the start, in the middle and at the end, so that many share long prefixes. */
 const key = fc

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { equalBytes, toHex } from '#crypto';
 import { epochAt, readEpoch, readPerson, readSchedule } from '#consensus/ledger';
 import type { Epoch } from '#consensus/ledger';
 import { Consortium, INSTITUTIONS, node, person } from '../../unit/ledger/consortium.ts';
+import { fc } from '../../seeded.ts';
 
 /** Any acts of any administrators in any order: who belongs follows from voices counted here anew, and by nothing else. */
 const NAMES = [...INSTITUTIONS, 'fifth', 'sixth'] as const;
@@ -42,11 +42,25 @@ const rally = fc
       ([1, 2] as const).map((which) => ({ act: { kind: 'vote' as const, of: 0 }, by, which, ahead: 1 })),
     ),
   );
+/** A proposal with the votes right behind it: left to chance, some thirty chains see hardly a change. */
+const campaign = fc.tuple(step, rally).map(([{ by, which, ahead }, votes]) => [
+  {
+    act: { kind: 'admit' as const, of: which === 1 ? ('fifth' as const) : ('sixth' as const) },
+    by,
+    which,
+    ahead,
+  },
+  ...votes,
+]);
 const steps = fc
-  .array(fc.oneof({ weight: 3, arbitrary: step.map((one) => [one]) }, { weight: 1, arbitrary: rally }), {
-    minLength: 10,
-    maxLength: 40,
-  })
+  .array(
+    fc.oneof(
+      { weight: 6, arbitrary: step.map((one) => [one]) },
+      { weight: 2, arbitrary: rally },
+      { weight: 1, arbitrary: campaign },
+    ),
+    { minLength: 10, maxLength: 40 },
+  )
   .map((lists) => lists.flat());
 type Step = typeof step extends fc.Arbitrary<infer S> ? S : never;
 

@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encode, toHex } from '#crypto';
 import { readIndex, readProvisional, readRecord, readStanding, stateKeys } from '#consensus/ledger';
 import { person, recordId, standardConsortium, tag16 } from '../../unit/ledger/consortium.ts';
+import { fc } from '../../seeded.ts';
 
 const maria = person('maria').id;
 const idOf = (name: string): Uint8Array => person(name).id;

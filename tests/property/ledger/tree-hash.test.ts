@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DOMAIN, sha256, toHex } from '#crypto';
 import { LedgerState } from '#consensus/ledger';
 import { naiveLeaf, tagged } from './naive-map.ts';
+import { fc } from '../../seeded.ts';
 
 const bytes32 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 

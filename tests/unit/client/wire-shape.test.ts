@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ClientError, statusSchema, wire } from '#node/client';
+import { fc } from '../../seeded.ts';
 
 const { bool, bytes, choice, facts, int, list, nullable, object, optional, text } = wire;
 const person = object({

@@ -1,12 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nobleBackend, sha256 } from '#crypto';
 import { decodeSamples, encodeSamples, vitalSignOf } from '#node/records';
 import { DiskSeal, GatewayClock, Queue, QueueFile, Segmenter, simulateSource } from '#node/gateway';
 import { AHEAD_MS_MAX, BEHIND_MS_MAX, judge } from '#node/gateway';
+import { fc } from '../../seeded.ts';
 
 const HEART_RATE = vitalSignOf('8867-4')!;
 const START_MS = Date.UTC(2026, 10, 22);

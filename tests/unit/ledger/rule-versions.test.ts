@@ -1,8 +1,8 @@
-import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { readProposal, readRuleChange, readRulesProposal, readSchedule, rulesAt } from '#consensus/ledger';
 import type { BlockContext } from '#consensus/ledger';
 import { Consortium, DAY_MS, INSTITUTIONS, node } from './consortium.ts';
+import { fc } from '../../seeded.ts';
 
 /** A chain as a program sees it that knows the rules up to a version. */
 class Release extends Consortium {

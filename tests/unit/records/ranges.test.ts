@@ -1,5 +1,4 @@
 import { normaliseKeyword } from '#crypto';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { observationOf } from '../../../node/gateway/stream.ts';
 import { SAMPLE_KEYWORDS_MAX } from '../../../node/records/numeric-buckets.ts';
@@ -19,6 +18,7 @@ import {
   ucumOf,
   WEIGHT,
 } from '#node/records';
+import { fc } from '../../seeded.ts';
 
 const context = { subject: 'Patient/1', effective: '2026-11-22T08:00:00Z' };
 const keywords = (observation: unknown): string[] =>

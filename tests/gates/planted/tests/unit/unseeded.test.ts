@@ -1,0 +1,7 @@
+// expected: eslint(no-restricted-imports)
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+
+it('draws other cases in every run', () => {
+  expect(fc.sample(fc.nat(), 1)).toHaveLength(1);
+});
