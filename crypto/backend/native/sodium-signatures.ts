@@ -1,8 +1,10 @@
 import { Buffer } from 'node:buffer';
 import sodium from 'sodium-native';
+import { equalBytes } from '../../bytes.ts';
 import { CryptoError } from '../../crypto-error.ts';
 import type { Signatures } from '../backend.ts';
 import { hasStrictEncoding } from '../ed25519-strict.ts';
+import { nodeSha256 } from './node-digest.ts';
 
 /** The binding wants Buffers; this is a view, not a copy. */
 function view(bytes: Uint8Array): Buffer {
@@ -18,6 +20,37 @@ function expand(seed: Uint8Array): { publicKey: Buffer; expanded: Buffer } {
   return { publicKey, expanded };
 }
 
+/** Of a seed that has signed: deriving its public key takes as long as signing. Nothing in here is secret. */
+const publicKeys = new WeakMap<
+  Uint8Array,
+  { readonly seedHash: Uint8Array; readonly publicKey: Uint8Array }
+>();
+
+/** The seed is compared each time, as its array may have been filled anew: signing with the key of another gives it away. */
+function publicKeyOf(seed: Uint8Array): Uint8Array {
+  const seedHash = nodeSha256(seed);
+  const known = publicKeys.get(seed);
+  if (known !== undefined && equalBytes(known.seedHash, seedHash)) return known.publicKey;
+  const { publicKey, expanded } = expand(seed);
+  expanded.fill(0);
+  publicKeys.set(seed, { seedHash, publicKey });
+  return publicKey;
+}
+
+/** What the binding is given: a small array has no memory of its own until somebody asks for it, which costs more than a copy. */
+const given = {
+  signature: Buffer.alloc(64),
+  hash: Buffer.alloc(32),
+  publicKey: Buffer.alloc(32),
+  expanded: Buffer.alloc(64),
+};
+
+function messageOf(message: Uint8Array): Buffer {
+  if (message.length !== given.hash.length) return view(message);
+  given.hash.set(message);
+  return given.hash;
+}
+
 /** Ed25519 of libsodium's native build. */
 export const sodiumSignatures: Signatures = {
   keyPair: (seed) => ({
@@ -25,14 +58,17 @@ export const sodiumSignatures: Signatures = {
     secretKey: Uint8Array.from(seed),
   }),
   sign(message, secretKey) {
-    const { expanded } = expand(secretKey);
-    const signature = Buffer.alloc(64);
-    sodium.crypto_sign_detached(signature, view(message), expanded);
+    const { signature, expanded } = given;
+    expanded.set(publicKeyOf(secretKey), 32);
+    expanded.set(secretKey);
+    sodium.crypto_sign_detached(signature, messageOf(message), expanded);
     expanded.fill(0);
     return new Uint8Array(signature);
   },
   verify(signature, message, publicKey) {
     if (!hasStrictEncoding(signature, publicKey)) return false;
-    return sodium.crypto_sign_verify_detached(view(signature), view(message), view(publicKey));
+    given.signature.set(signature);
+    given.publicKey.set(publicKey);
+    return sodium.crypto_sign_verify_detached(given.signature, messageOf(message), given.publicKey);
   },
 };

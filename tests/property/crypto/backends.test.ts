@@ -94,6 +94,13 @@ describe('noble and libsodium are one backend', () => {
     );
   });
 
+  it('signatures of seeds that stand in the same array one after the other', () => {
+    const seed = new Uint8Array(32);
+    for (const byte of [1, 1, 2, 0, 1])
+      same(({ signatures }) => signatures.sign(new Uint8Array(32), seed.fill(byte)));
+    expect(() => nativeBackend.signatures.sign(seed, seed.subarray(1))).toThrow(/32 bytes/);
+  });
+
   it('verdicts on any bytes as signature and key', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 70 }), bytes(64), bytes(32), (odd, signature, key) => {
