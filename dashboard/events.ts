@@ -37,7 +37,7 @@ export class EventHub {
   readonly #logger: Logger;
   readonly #limits: Pick<DashboardLimits, 'streamsMax' | 'streamsPerAddressMax'>;
   readonly #viewers = new Set<Viewer>();
-  #recent: BlockEvent[] = [];
+  readonly #recent: BlockEvent[] = [];
   #lastStatus = '';
   #lastStatusAtMs = 0;
   #cancelPoll: (() => void) | undefined;
@@ -130,8 +130,8 @@ export class EventHub {
     try {
       switch (event.kind) {
         case 'block':
-          this.#recent = [...this.#recent, blockEventSchema.parse(event.block)].slice(-RECENT_BLOCKS_MAX);
-          this.#broadcast(blockFrame(event.block));
+          if (this.#recent.push(event.block) > RECENT_BLOCKS_MAX) this.#recent.shift();
+          if (this.#viewers.size > 0) this.#broadcast(blockFrame(event.block));
           return;
         case 'status':
           if (this.#viewers.size > 0) this.#broadcastStatus(JSON.stringify(statusSchema.parse(event.status)));
@@ -188,7 +188,7 @@ export class EventHub {
 }
 
 function blockFrame(block: BlockEvent): string {
-  return `id: ${block.height}\n${frame('block', JSON.stringify(block))}`;
+  return `id: ${block.height}\n${frame('block', JSON.stringify(blockEventSchema.parse(block)))}`;
 }
 
 function frame(event: string, data: string): string {

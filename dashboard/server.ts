@@ -4,7 +4,7 @@ import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
 import { API_PREFIX, ROUTES } from '#node/client';
-import { ServiceError } from '#node/services';
+import { ServiceError, withPause } from '#node/services';
 import type { NodeServices } from '#node/services';
 import { FormerWraps } from './accounts/former-wraps.ts';
 import { ViewStore } from './accounts/view-store.ts';
@@ -34,7 +34,6 @@ import { SecurityLog } from './security/security-log.ts';
 import { plainCookie, Sessions, tokenOf } from './security/sessions.ts';
 import { sendAsset } from './send-asset.ts';
 import { openTlsDoor } from './tls-door.ts';
-import { withPause } from './with-pause.ts';
 
 /** Of a refused body: one of 100 MB arrives in that time on a hospital's own lines. */
 const READ_ON_MS = 10_000;
@@ -127,6 +126,7 @@ class Core {
   readonly #addresses: RateLimiter;
   readonly #log: SecurityLog;
   readonly #exchanges = new WeakMap<IncomingMessage, Exchange>();
+  readonly #dataHeaders: Map<string, string>;
   /** See `NodeDashboard`. */
   certificateExpiresAtMs: NodeDashboard['certificateExpiresAtMs'] = () => undefined;
   #requests = 0;
@@ -139,6 +139,7 @@ class Core {
     const { services, backend, clock, logger } = options;
     this.#options = options;
     this.#limits = limits;
+    this.#dataHeaders = new Map(Object.entries(this.headersOf('data')));
     this.#sessions = new Sessions(backend, clock, limits);
     this.#hub = new EventHub({ services, clock, logger, limits });
     this.#log = new SecurityLog(logger, clock, backend.random(32));
@@ -262,7 +263,7 @@ class Core {
   }
 
   async #answerErrors(ctx: Context, next: Next): Promise<void> {
-    ctx.set(this.headersOf('data'));
+    ctx.res.setHeaders(this.#dataHeaders);
     const { request } = this.#exchangeOf(ctx.req).caller;
     const startedAtMs = this.#options.clock.now();
     let refusal: { code?: string } = {};

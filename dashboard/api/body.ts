@@ -12,6 +12,8 @@ const BYTES_MAX: Record<BodyKind, number> = {
   none: 0,
 };
 
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
+
 /** A received body; `release` gives its bytes back to the budget once the answer is made. */
 export interface ReceivedBody {
   value: unknown;
@@ -52,9 +54,8 @@ export class BodyReader {
     request: IncomingMessage,
     bytesMax: number,
   ): Promise<{ bytes: Uint8Array; release: () => void }> {
-    if (Number(request.headers['content-length'] ?? 0) > bytesMax) {
-      throw new ServiceError('too-large', { bytesMax });
-    }
+    const announced = Number(request.headers['content-length'] ?? 0);
+    if (announced > bytesMax) throw new ServiceError('too-large', { bytesMax });
     const chunks: Buffer[] = [];
     let length = 0;
     let released = false;
@@ -62,15 +63,22 @@ export class BodyReader {
       if (!released) this.#inFlight -= length;
       released = true;
     };
+    const take = (bytes: Buffer): void => {
+      if (length + bytes.length > bytesMax) throw new ServiceError('too-large', { bytesMax });
+      if (this.#inFlight + bytes.length > this.#inFlightMax)
+        throw new ServiceError('unavailable', { why: 'busy' });
+      length += bytes.length;
+      this.#inFlight += bytes.length;
+      chunks.push(bytes);
+    };
     try {
-      for await (const chunk of request.iterator({ destroyOnReturn: false })) {
-        const bytes = chunk as Buffer;
-        if (length + bytes.length > bytesMax) throw new ServiceError('too-large', { bytesMax });
-        if (this.#inFlight + bytes.length > this.#inFlightMax)
-          throw new ServiceError('unavailable', { why: 'busy' });
-        length += bytes.length;
-        this.#inFlight += bytes.length;
-        chunks.push(bytes);
+      // A short body has come with the head of its request, and is parsed right after that.
+      await Promise.resolve();
+      if (announced > 0 && request.readableLength === announced) {
+        take(request.read() as Buffer);
+        request.resume();
+      } else {
+        for await (const chunk of request.iterator({ destroyOnReturn: false })) take(chunk as Buffer);
       }
     } catch (error) {
       release();
@@ -96,7 +104,7 @@ function decodeBody(bytes: Uint8Array, kind: BodyKind): unknown {
   if (kind === 'none') return undefined;
   try {
     if (kind === 'dag-cbor') return decode(bytes, STORE_REQUEST_BYTES_MAX);
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)) as unknown;
+    return JSON.parse(UTF8.decode(bytes)) as unknown;
   } catch (error) {
     throw new ServiceError('malformed', { encoding: kind }, { cause: error });
   }

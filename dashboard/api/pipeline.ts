@@ -124,13 +124,14 @@ async function withDeadline(
     new ServiceError(route.path === '/transactions' ? 'not-committed-in-time' : 'unavailable', {
       waitedMs: limits.serviceTimeoutMs,
     });
-  const onClose = (): void => controller.abort(new ServiceError('unavailable', { why: 'client-gone' }));
-  ctx.res.once('close', onClose);
-  const cancel = clock.setTimeout(() => controller.abort(late()), limits.serviceTimeoutMs);
   const { promise: aborted, reject } = Promise.withResolvers<never>();
-  controller.signal.addEventListener('abort', () => reject(controller.signal.reason as ServiceError), {
-    once: true,
-  });
+  const abort = (reason: ServiceError): void => {
+    reject(reason);
+    controller.abort(reason);
+  };
+  const onClose = (): void => abort(new ServiceError('unavailable', { why: 'client-gone' }));
+  ctx.res.on('close', onClose);
+  const cancel = clock.setTimeout(() => abort(late()), limits.serviceTimeoutMs);
   try {
     return await Promise.race([run(controller.signal), aborted]);
   } catch (error) {
@@ -146,9 +147,11 @@ function send(ctx: Context, route: Route, answer: Answer, caller: Caller, hub: E
   switch (answer.kind) {
     case 'json': {
       const schema = responseSchemaOf(route);
-      ctx.set(answer.headers ?? {});
-      ctx.body = JSON.stringify(schema === undefined ? answer.value : schema.parse(answer.value));
-      ctx.type = 'application/json; charset=utf-8';
+      const text = JSON.stringify(schema === undefined ? answer.value : schema.parse(answer.value));
+      if (answer.headers !== undefined) ctx.set(answer.headers);
+      // Before the body, or Koa guesses one.
+      ctx.res.setHeader('Content-Type', 'application/json; charset=utf-8');
+      ctx.body = text;
       return;
     }
     case 'bytes':

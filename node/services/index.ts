@@ -53,3 +53,4 @@ export type {
 } from './services.ts';
 export { API_ERROR_CODES, ERROR_TEXTS, HTTP_ERROR_CODES } from './error-texts.ts';
 export type { ApiErrorCode, ErrorText, HttpErrorCode } from './error-texts.ts';
+export { withPause } from './with-pause.ts';

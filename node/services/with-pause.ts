@@ -1,7 +1,9 @@
-import type { Clock } from './options.ts';
-
 /** Calls `run` at once, then not before `pauseMs` have passed, and once more for all that was asked meanwhile. */
-export function withPause(clock: Pick<Clock, 'setTimeout'>, pauseMs: number, run: () => void): () => void {
+export function withPause(
+  clock: { setTimeout(run: () => void, ms: number): unknown },
+  pauseMs: number,
+  run: () => void,
+): () => void {
   let isResting = false;
   let isAsked = false;
   const ask = (): void => {

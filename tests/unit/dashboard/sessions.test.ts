@@ -8,7 +8,7 @@ import {
   Sessions,
   tokenOf,
 } from '../../../dashboard/security/sessions.ts';
-import { withPause } from '../../../dashboard/with-pause.ts';
+import { withPause } from '../../../node/services/with-pause.ts';
 import { FakeServices, backend, idOf, personOf } from './fake-services.ts';
 import { ManualClock, serveFake, signatureOver, trySignIn } from './harness.ts';
 import type { Reply, Served } from './harness.ts';
