@@ -4,8 +4,8 @@ export function hashedOnce<T extends object, Hashes = Uint8Array>(
 ): (value: T) => Hashes {
   const known = new WeakMap<T, Hashes>();
   return (value) => {
-    const hash = known.get(value) ?? hashOf(value);
-    known.set(value, hash);
+    let hash = known.get(value);
+    if (hash === undefined) known.set(value, (hash = hashOf(value)));
     return hash;
   };
 }

@@ -31,6 +31,8 @@ export class ChainFile {
   readonly #sync: SharedSync;
   /** Where the next entry goes; what lies behind is the rest of a write that did not end. */
   #end = 0;
+  /** Known to be so: the last write here has ended well. */
+  #endsThere = false;
 
   /** @param flags of `open`: `wx+` makes the file, `r+` and `r` open it */
   constructor(file: string, flags: 'wx+' | 'r+' | 'r') {
@@ -46,9 +48,11 @@ export class ChainFile {
     [entry.height, ...parts.map(({ length }) => length)].forEach((one, i) => bytes.writeUInt32BE(one, 4 * i));
     this.#sumOf(bytes).copy(bytes, SUM_AT);
     const at = this.#end;
-    if (fstatSync(this.#fd).size > at) ftruncateSync(this.#fd, at);
+    if (!this.#endsThere && fstatSync(this.#fd).size > at) ftruncateSync(this.#fd, at);
+    this.#endsThere = false;
     for (let done = 0; done < bytes.length;)
       done += writeSync(this.#fd, bytes, done, bytes.length - done, at + done);
+    this.#endsThere = true;
     this.#end += bytes.length;
     this.#sync.wrote();
     return at;

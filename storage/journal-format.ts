@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { StorageError } from './storage-error.ts';
 
 /**
@@ -46,11 +46,13 @@ export function encodeGroup(sequence: number, records: readonly Uint8Array[], po
     group.set(record, offset);
     offset += record.byteLength;
   }
-  MAGIC.copy(group, 0);
+  // The sequence stands before the payload for a moment, so that both are hashed in one call.
+  group.writeBigUInt64BE(BigInt(sequence), GROUP_HEADER_BYTES - 8);
+  group.write(sum(group.subarray(GROUP_HEADER_BYTES - 8)), 16, 'latin1');
+  group.set(MAGIC, 0);
   group.writeBigUInt64BE(BigInt(sequence), 4);
   group.writeUInt32BE(payloadBytes, 12);
-  group.set(payloadSum(group.subarray(4, 12), group.subarray(GROUP_HEADER_BYTES)), 16);
-  group.set(sum(group.subarray(0, 24)), 24);
+  group.write(sum(group.subarray(0, 24)), 24, 'latin1');
   return group;
 }
 
@@ -91,7 +93,7 @@ function groupEnd(file: Buffer, offset: number, sequence: number): number | unde
 function headerSequence(file: Buffer, offset: number): number | undefined {
   if (offset + GROUP_HEADER_BYTES > file.byteLength) return undefined;
   if (!file.subarray(offset, offset + 4).equals(MAGIC)) return undefined;
-  if (!sum(file.subarray(offset, offset + 24)).equals(file.subarray(offset + 24, offset + 32)))
+  if (sum(file.subarray(offset, offset + 24)) !== file.toString('latin1', offset + 24, offset + 32))
     return undefined;
   return Number(file.readBigUInt64BE(offset + 4));
 }
@@ -149,6 +151,7 @@ function payloadSum(sequence: Uint8Array, payload: Uint8Array): Buffer {
   return createHash('sha256').update(sequence).update(payload).digest().subarray(0, SUM_BYTES);
 }
 
-function sum(bytes: Uint8Array): Buffer {
-  return createHash('sha256').update(bytes).digest().subarray(0, SUM_BYTES);
+/** One character for each byte. */
+function sum(bytes: Uint8Array): string {
+  return hash('sha256', bytes, 'binary').slice(0, SUM_BYTES);
 }

@@ -60,7 +60,7 @@ export interface LedgerStore {
   readonly stateRows: StateRows;
   /** The state in pages, made from its rows and kept beside them: opened when first asked for, closed with the store. */
   pages(): StatePages;
-  /** A row of this node alone, under a room name such as 'submissions'. */
+  /** A row of this node alone, under a room name such as 'evidence'. */
   put(room: string, key: Uint8Array, value: Uint8Array): void;
   get(room: string, key: Uint8Array): Uint8Array | undefined;
   delete(room: string, key: Uint8Array): void;
@@ -145,12 +145,13 @@ class SqliteLedgerStore implements LedgerStore {
     const isYoung = expected <= BLOCKS_PER_WRITE;
     if (isYoung || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving)
       this.#unsynced(() => this.#rows.write([]));
+    const places = placesOf(commit.height, commit.transactions ?? []);
     try {
-      this.#chain.append(this.#entryOf(commit));
+      this.#chain.append(this.#entryOf(commit, places));
     } catch (cause) {
       throw new StorageError('write-failed', { cause });
     }
-    this.writeSoon(placesOf(commit.height, commit.transactions ?? []));
+    this.writeSoon(places);
   }
 
   blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined {
@@ -266,12 +267,11 @@ class SqliteLedgerStore implements LedgerStore {
     this.#database.close();
   }
 
-  #entryOf({ height, block, certificate, changes, transactions = [] }: LedgerCommit): ChainEntry {
-    if (transactions.some((hash) => this.findTransaction(hash)))
-      throw new Error('a transaction of the chain');
+  #entryOf({ height, block, certificate, changes }: LedgerCommit, places: PrivateRow[]): ChainEntry {
+    // Nonces see to that. To look for each on the disk would cost more with every year.
+    if (places.some(([, hash]) => this.#rows.hasLately(PLACES, hash))) throw new Error('committed twice');
     const rows = Array.from(changes, ([key, value]): PrivateRow => [STATE_ROOM, key, value]);
-    rows.push(...placesOf(height, transactions));
-    return { height, block, certificate, changes: encodeRows(rows) };
+    return { height, block, certificate, changes: encodeRows([...rows, ...places]) };
   }
 
   /** A crash may have taken the private rows of the newest blocks: where their transactions are stands with the blocks as well. */
@@ -340,10 +340,9 @@ class SqliteLedgerStore implements LedgerStore {
 
 const placesOf = (height: number, transactions: readonly Uint8Array[]): PrivateRow[] =>
   transactions.map((hash, position) => {
-    const place = new DataView(new ArrayBuffer(8));
-    place.setUint32(0, height);
-    place.setUint32(4, position);
-    return [PLACES, hash, new Uint8Array(place.buffer)];
+    const place = Buffer.allocUnsafe(8);
+    place.writeUInt32BE(position, place.writeUInt32BE(height));
+    return [PLACES, hash, place];
   });
 
 /**

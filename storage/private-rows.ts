@@ -61,6 +61,11 @@ export class PrivateRows {
     return row?.['value'] as Uint8Array | undefined;
   }
 
+  /** Whether it is among the rows that were written lately, which are in memory. */
+  hasLately(room: string, key: Uint8Array): boolean {
+    return typeof this.#fresh.get(nameOf(room, key)) === 'string';
+  }
+
   /** As `LedgerStore.range`; a negative limit is none. */
   range(room: string, prefix: Uint8Array, limit: number, from: Uint8Array): [Uint8Array, Uint8Array][] {
     const found: [Uint8Array, Uint8Array][] = [];
@@ -228,9 +233,17 @@ export class PrivateRows {
 }
 
 const ROOM_END = '\0';
+/** A small array has no memory of its own until somebody asks for it, which costs more than a copy. */
+const small = Buffer.alloc(64);
+
 /** One character for each byte: names sort as keys do in the database. */
-const textOf = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+function textOf(bytes: Uint8Array): string {
+  if (bytes.length > small.length)
+    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+  small.set(bytes);
+  return small.toString('latin1', 0, bytes.length);
+}
+
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
 const nameOf = (room: string, key: Uint8Array): string => `${room}${ROOM_END}${textOf(key)}`;
 

@@ -5,11 +5,14 @@ export type PrivateRow = readonly [room: string, key: Uint8Array, value: Uint8Ar
 
 /** Begins rows that are compressed; no name of a room is so long. */
 const COMPRESSED = 0xff;
+/** Less is mostly hashes, and takes longer to set up the compressor for than to write. */
+const COMPRESSED_BYTES_MIN = 1024;
 const FAST = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 
 /** Rows that are written together name the same records and people again and again. */
 export function encodeRows(rows: readonly PrivateRow[]): Uint8Array {
   const plain = plainRows(rows);
+  if (plain.length < COMPRESSED_BYTES_MIN) return plain;
   const packed = zstdCompressSync(plain, FAST);
   return packed.length + 1 < plain.length ? Buffer.concat([Uint8Array.of(COMPRESSED), packed]) : plain;
 }
@@ -26,19 +29,16 @@ export const bytesIn = (rows: readonly PrivateRow[]): number =>
 
 /** For each row: u8 length and name of its room, u16 length and key, u32 length plus one and value; 0 for none. */
 function plainRows(rows: readonly PrivateRow[]): Buffer {
-  const names = new Map(rows.map(([room]) => [room, Buffer.from(room)]));
-  const parts = rows.map(([room, key, value]) => [names.get(room) ?? Buffer.alloc(0), key, value] as const);
-  const size = parts.reduce(
-    (sum, [name, key, value]) => sum + 7 + name.length + key.length + (value?.length ?? 0),
-    0,
-  );
-  const bytes = Buffer.alloc(size);
+  let size = 0;
+  for (const [room, key, value] of rows) size += 7 + nameOf(room).length + key.length + (value?.length ?? 0);
+  const bytes = Buffer.allocUnsafe(size);
   let at = 0;
   const put = (part: Uint8Array): void => {
     bytes.set(part, at);
     at += part.length;
   };
-  for (const [name, key, value] of parts) {
+  for (const [room, key, value] of rows) {
+    const name = nameOf(room);
     at = bytes.writeUInt8(name.length, at);
     put(name);
     at = bytes.writeUInt16BE(key.length, at);
@@ -47,6 +47,15 @@ function plainRows(rows: readonly PrivateRow[]): Buffer {
     if (value !== null) put(value);
   }
   return bytes;
+}
+
+/** Rooms are constants of the program. */
+const names = new Map<string, Uint8Array>();
+
+function nameOf(room: string): Uint8Array {
+  let name = names.get(room);
+  if (name === undefined) names.set(room, (name = new TextEncoder().encode(room)));
+  return name;
 }
 
 function rowsIn(bytes: Uint8Array): PrivateRow[] {

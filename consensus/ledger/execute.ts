@@ -339,6 +339,6 @@ function eventOf(
     transaction: decoded.hash,
     sender,
     patient,
-    persons: [...new Map(concerned.map((id) => [toHex(id), id])).values()],
+    persons: concerned.filter((id, at) => concerned.findIndex((one) => equalBytes(one, id)) === at),
   };
 }

@@ -156,4 +156,4 @@ export {
   TransactionDecoder,
 } from './transaction.ts';
 export type { DecodedTransaction, Transaction, TransactionOf } from './transaction.ts';
-export { VERIFIED_TRANSACTIONS_MAX, VerifiedCache, verifyTransaction } from './verify.ts';
+export { VerifiedCache, verifyTransaction } from './verify.ts';

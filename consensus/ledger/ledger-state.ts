@@ -2,6 +2,7 @@ import { prove } from './map/proof.ts';
 import { bytesToText, find, lastOf, leavesOf, textToBytes, update } from './map/tree.ts';
 import type { Change, Tree } from './map/tree.ts';
 import { wordsToBytes } from './map/tree-hash.ts';
+import type { Reads } from './reads.ts';
 
 /** What a block does to the state: key (32 bytes) and new value, or null where the key was removed; sorted by key. */
 export type StateChange = [key: Uint8Array, value: Uint8Array | null];
@@ -11,6 +12,8 @@ export class LedgerState {
   readonly tree: Tree | null;
   /** Whoever holds a state holds this, which those that follow from it have in common: see `StoredStates`. */
   readonly reader: object;
+  /** Of `readsOf`. Not in a weak map: there each state would live on until the next full collection, with all it has changed. */
+  reads: Reads | undefined;
   readonly #root: Uint8Array;
 
   constructor(tree: Tree | null, reader: object = {}) {

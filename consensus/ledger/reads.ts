@@ -7,7 +7,7 @@ const READS_MAX = 4096;
 const READ_BYTES_MAX = 8 * 1024 * 1024;
 
 /** What was read of one state. */
-class Reads {
+export class Reads {
   readonly #state: LedgerState;
   #known = new Map<string, Uint8Array | undefined>();
   #bytes = 0;
@@ -33,7 +33,13 @@ class Reads {
     reads.#known = this.#known;
     reads.#bytes = this.#bytes;
     this.#forget();
-    for (const [key] of changes) reads.#known.delete(bytesToText(key));
+    for (const [key, value] of changes) {
+      const name = bytesToText(key);
+      // What was read before it was written, a count or a nonce, will be read again.
+      if (!reads.#known.has(name)) continue;
+      reads.#bytes += (value?.length ?? 0) - (reads.#known.get(name)?.length ?? 0);
+      reads.#known.set(name, value ?? undefined);
+    }
     return reads;
   }
 
@@ -43,20 +49,15 @@ class Reads {
   }
 }
 
-const readsByState = new WeakMap<LedgerState, Reads>();
-
 /**
  * `get` of a state for whoever decodes what he reads, and changes nothing of it. Rules read the same few entries again and
  * again: the same array comes back, by which its decoded entry is found as well (`remembering`).
  */
 export function readsOf(state: LedgerState): Get {
-  const reads = readsByState.get(state) ?? new Reads(state);
-  readsByState.set(state, reads);
-  return reads.get;
+  return (state.reads ??= new Reads(state)).get;
 }
 
 /** What was read of a state stands in the next one as well, but for the `changes` of the block between them. */
 export function passReadsOn(from: LedgerState, to: LedgerState, changes: readonly StateChange[]): void {
-  const reads = readsByState.get(from);
-  if (reads !== undefined && from !== to) readsByState.set(to, reads.passOn(to, changes));
+  if (from.reads !== undefined && from !== to) to.reads = from.reads.passOn(to, changes);
 }

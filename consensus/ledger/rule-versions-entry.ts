@@ -1,7 +1,7 @@
 import { HEIGHT_MAX, INSTITUTIONS_MAX, ADMINISTRATORS_MAX, RULES_VERSION_MAX } from './bounds.ts';
 import { ballotFields } from './membership-entry.ts';
 import type { Ballot } from './membership-entry.ts';
-import { entryCodec, idShape, integerShape, objectShape } from './shape.ts';
+import { entryCodec, idShape, integerShape, objectShape, remembering } from './shape.ts';
 import type { Shape } from './shape.ts';
 
 export const versionShape: Shape<number> = integerShape(1, RULES_VERSION_MAX);
@@ -37,11 +37,14 @@ export const RULES_BODY_SHAPES: { readonly [K in keyof RulesBodies]: Shape<Rules
 
 /** Codecs of the state values about the versions of the rules. */
 export const RULES_ENTRY = {
-  ruleChange: entryCodec<RuleChange>('rules', 64, {
-    version: versionShape,
-    fromHeight: integerShape(1, HEIGHT_MAX),
-    before: versionShape,
-  }),
+  ruleChange: remembering(
+    entryCodec<RuleChange>('rules', 64, {
+      version: versionShape,
+      fromHeight: integerShape(1, HEIGHT_MAX),
+      before: versionShape,
+    }),
+    2,
+  ),
   rulesProposal: entryCodec<RulesProposal>('rules-proposal', INSTITUTIONS_MAX * ADMINISTRATORS_MAX * 128, {
     id: idShape,
     version: versionShape,

@@ -147,7 +147,7 @@ export function entryCodec<T extends object>(
  */
 export function remembering<T extends object>(codec: EntryCodec<T>, max: number): EntryCodec<T> {
   const known = new Map<string, T>();
-  // A block's overlay gives the same array for each read of an entry, and nobody changes what he has read.
+  // `readsOf` gives the same array for each read of an entry, and nobody changes what he has read.
   const same = new WeakMap<Uint8Array, T>();
   const decode = (bytes: Uint8Array): T => {
     const text = bytesToText(bytes);
@@ -165,8 +165,8 @@ export function remembering<T extends object>(codec: EntryCodec<T>, max: number)
   return {
     encode: (value) => codec.encode(value),
     decode: (bytes) => {
-      const value = same.get(bytes) ?? decode(bytes);
-      same.set(bytes, value);
+      let value = same.get(bytes);
+      if (value === undefined) same.set(bytes, (value = decode(bytes)));
       return value;
     },
   };

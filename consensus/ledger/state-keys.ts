@@ -1,4 +1,4 @@
-import { DOMAIN, hash, utf8 } from '#crypto';
+import { DOMAIN, equalBytes, hash, utf8 } from '#crypto';
 
 /** Counted lists of the state: `item` keys run from 0 to the number under `count`, less one, with no gap. */
 export const LISTS = [
@@ -41,6 +41,16 @@ function soleKeyOf(kind: string): () => Uint8Array {
   return () => (key ??= keyOf(kind));
 }
 
+/** The key of an entry by its id. The checks of one transaction ask for the same again and again. */
+function lastKeyOf(kind: string): (id: Uint8Array) => Uint8Array {
+  let last: { id: Uint8Array; key: Uint8Array } | undefined;
+  return (id) => {
+    if (last === undefined || !equalBytes(last.id, id))
+      last = { id: new Uint8Array(id), key: keyOf(kind, id) };
+    return last.key;
+  };
+}
+
 function keyOf(kind: string, ...parts: Uint8Array[]): Uint8Array {
   const known = kindBytes.get(kind);
   const bytes = known ?? utf8(kind);
@@ -51,7 +61,7 @@ function keyOf(kind: string, ...parts: Uint8Array[]): Uint8Array {
 /** 8 bytes, big-endian. */
 function positionBytes(position: number): Uint8Array {
   const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setBigUint64(0, BigInt(position));
+  for (let at = 7, left = position; left > 0; at -= 1, left = Math.floor(left / 256)) bytes[at] = left % 256;
   return bytes;
 }
 
@@ -79,9 +89,9 @@ const count =
 /** Where everything lies: hash(DOMAIN.stateKey, kind, parts...), 32 bytes each. All ids are 32 bytes. */
 export const stateKeys = {
   /** A person, or an enrolled device. */
-  person: (id: Uint8Array) => keyOf('person', id),
+  person: lastKeyOf('person'),
   /** The next nonce of a person or device. */
-  nonce: (id: Uint8Array) => keyOf('nonce', id),
+  nonce: lastKeyOf('nonce'),
   institution: (id: Uint8Array) => keyOf('institution', id),
   /** The next sequence of a writer's lane. */
   lane: (patient: Uint8Array, writer: Uint8Array) => keyOf('lane', patient, writer),

@@ -1,8 +1,9 @@
-import { DOMAIN, encode, hash, signTagged, toHex, verifyTagged } from '#crypto';
+import { DOMAIN, encode, hash, signTagged, verifyTagged } from '#crypto';
 import type { Backend } from '#crypto';
 import { BODY_SHAPES, TRANSACTION_KINDS } from './body.ts';
 import type { Bodies, TransactionKind } from './body.ts';
 import { HEIGHT_MAX, NONCE_MAX, SIGNATURE_BYTES, TRANSACTION_BYTES_MAX } from './bounds.ts';
+import { bytesToText } from './map/tree.ts';
 import { bytesShape, decodeShape, idShape, integerShape, listShape, objectShape, oneOf } from './shape.ts';
 
 /** The envelope of one kind. All of it is signed. */
@@ -33,7 +34,8 @@ export interface DecodedTransaction {
   readonly signature: Uint8Array;
 }
 
-const wireShape = listShape(bytesShape(1, TRANSACTION_BYTES_MAX), 2, 2);
+const partShape = bytesShape(1, TRANSACTION_BYTES_MAX);
+const wireShape = listShape(partShape, 2, 2);
 const signatureShape = bytesShape(SIGNATURE_BYTES);
 const envelopeShape = objectShape<{
   version: number;
@@ -79,32 +81,40 @@ export function hashTransaction(wire: Uint8Array): Uint8Array {
  * Throws LedgerError('transaction-malformed') with the field that failed.
  */
 export function decodeTransaction(wire: Uint8Array): DecodedTransaction {
+  return decodeWithId(wire, hashTransaction(wire));
+}
+
+function decodeWithId(wire: Uint8Array, id: Uint8Array): DecodedTransaction {
   const code = 'transaction-malformed';
   const [signedBytes, signature] = decodeShape(code, wire, TRANSACTION_BYTES_MAX, (value) => {
     const parts = wireShape(value, 'wire');
-    return [
-      bytesShape(1, TRANSACTION_BYTES_MAX)(parts[0], 'signedBytes'),
-      signatureShape(parts[1], 'signature'),
-    ] as const;
+    return [partShape(parts[0], 'signedBytes'), signatureShape(parts[1], 'signature')] as const;
   });
   const transaction = decodeShape(code, signedBytes, TRANSACTION_BYTES_MAX, (value) => {
     const envelope = envelopeShape(value, 'transaction');
-    return { ...envelope, body: BODY_SHAPES[envelope.kind](envelope.body, 'body') } as Transaction;
+    envelope.body = BODY_SHAPES[envelope.kind](envelope.body, 'body');
+    return envelope as Transaction;
   });
-  return { transaction, hash: hashTransaction(wire), wire, signedBytes, signature };
+  return { transaction, hash: id, wire, signedBytes, signature };
 }
 
 /** Wire bytes of the transactions that a `TransactionDecoder` remembers. Decoded, anchors take 19 times as much memory. */
 export const DECODED_BYTES_MAX = 4 * 1024 * 1024;
 
+/** Emptied when it is forgotten: what a weak map holds would else live on until the next full collection. */
+interface Remembered {
+  readonly name: string;
+  decoded: DecodedTransaction | undefined;
+}
+
 /**
- * `decodeTransaction` that remembers the newest answers by the transaction's id, so that a node decodes what comes over
- * gossip, in a proposal and in a block once. What it gives is shared and must not be changed.
+ * `decodeTransaction` that remembers the newest answers by the transaction's id, so that a node decodes what is submitted,
+ * proposed and committed once. What it gives is shared and must not be changed.
  */
 export class TransactionDecoder {
-  readonly #known = new Map<string, DecodedTransaction>();
-  /** By the very bytes, as long as somebody has them: these are asked for again and again while their block is made. */
-  readonly #same = new WeakMap<Uint8Array, DecodedTransaction>();
+  readonly #known = new Map<string, Remembered>();
+  /** By the very bytes: these are asked for again and again while their block is made. */
+  readonly #same = new WeakMap<Uint8Array, Remembered>();
   readonly #bytesMax: number;
   #bytes = 0;
 
@@ -114,24 +124,36 @@ export class TransactionDecoder {
 
   /** @throws LedgerError `transaction-malformed`, each time: only what is well-formed is remembered */
   decode(wire: Uint8Array): DecodedTransaction {
-    const decoded = this.#same.get(wire) ?? this.#decodeOnce(wire);
-    this.#same.set(wire, decoded);
-    return decoded;
+    return this.#same.get(wire)?.decoded ?? this.#decodeOnce(wire);
+  }
+
+  /** Nobody will ask for these very bytes again. */
+  forget(wires: readonly Uint8Array[]): void {
+    for (const wire of wires) this.#drop(this.#same.get(wire));
   }
 
   #decodeOnce(wire: Uint8Array): DecodedTransaction {
-    const name = toHex(hashTransaction(wire));
+    const id = hashTransaction(wire);
+    const name = bytesToText(id);
     const known = this.#known.get(name);
-    if (known !== undefined) return known;
-    const decoded = decodeTransaction(wire);
-    this.#known.set(name, decoded);
+    const decoded = known?.decoded ?? decodeWithId(wire, id);
+    const remembered = known ?? { name, decoded };
+    this.#same.set(wire, remembered);
+    if (known !== undefined) return decoded;
+    this.#known.set(name, remembered);
     this.#bytes += wire.length;
-    for (const [oldest, { wire: gone }] of this.#known) {
-      if (this.#bytes <= this.#bytesMax) break;
-      this.#known.delete(oldest);
-      this.#bytes -= gone.length;
-    }
+    if (this.#bytes <= this.#bytesMax) return decoded;
+    for (const oldest of this.#known.values()) if (this.#drop(oldest) <= this.#bytesMax) break;
     return decoded;
+  }
+
+  /** Gives the bytes that are left. */
+  #drop(remembered: Remembered | undefined): number {
+    if (remembered?.decoded === undefined) return this.#bytes;
+    this.#known.delete(remembered.name);
+    this.#bytes -= remembered.decoded.wire.length;
+    remembered.decoded = undefined;
+    return this.#bytes;
   }
 }
 

@@ -1,4 +1,4 @@
-import { equalBytes, personIdOf, toHex, verifyPublicKeys } from '#crypto';
+import { equalBytes, personIdOf, verifyPublicKeys } from '#crypto';
 import type { Backend } from '#crypto';
 import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
 import { verifyDeviceConsent, verifyKeyChange } from './key-change.ts';
@@ -11,27 +11,17 @@ import type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
 import { verifyTransactionSignature } from './transaction.ts';
 import type { DecodedTransaction } from './transaction.ts';
 
-/** The default number of transactions that a node remembers as verified: several full blocks. */
-export const VERIFIED_TRANSACTIONS_MAX = 16_384;
-
-/** Remembers the newest `max` transactions that passed `verifyTransaction` on this node; the oldest are forgotten. */
+/** Remembers the key under which a transaction passed `verifyTransaction` on this node, while somebody has the very object. */
 export class VerifiedCache implements VerifiedTransactions {
-  readonly #names = new Set<string>();
-  readonly #max: number;
+  readonly #keys = new WeakMap<DecodedTransaction, Uint8Array>();
 
-  constructor(max: number = VERIFIED_TRANSACTIONS_MAX) {
-    this.#max = max;
+  has(decoded: DecodedTransaction, senderKey: Uint8Array): boolean {
+    const key = this.#keys.get(decoded);
+    return key !== undefined && equalBytes(key, senderKey);
   }
 
-  has(hash: string): boolean {
-    return this.#names.has(hash);
-  }
-
-  add(hash: string): void {
-    this.#names.add(hash);
-    if (this.#names.size <= this.#max) return;
-    const oldest = this.#names.values().next();
-    if (!oldest.done) this.#names.delete(oldest.value);
+  add(decoded: DecodedTransaction, senderKey: Uint8Array): void {
+    this.#keys.set(decoded, senderKey);
   }
 }
 
@@ -48,11 +38,10 @@ export function verifyTransaction(
   decoded: DecodedTransaction,
   senderKey: Uint8Array,
 ): Refusal | undefined {
-  const name = `${toHex(decoded.hash)}/${toHex(senderKey)}`;
-  if (context.verified?.has(name) === true) return undefined;
+  if (context.verified?.has(decoded, senderKey) === true) return undefined;
   const fault = faultOf(backend, { chainId: context.chainId, get }, decoded, senderKey);
   if (fault !== undefined) return { ok: false, ...fault };
-  context.verified?.add(name);
+  context.verified?.add(decoded, senderKey);
   return undefined;
 }
 

@@ -141,7 +141,7 @@ export class LedgerApplication {
     this.#checkRestored();
   }
 
-  /** `decodeTransaction`, remembering the newest: what a block holds has mostly come over gossip before. */
+  /** `decodeTransaction`, remembering the newest: what a block holds may have come by itself before. */
   readonly decode = (wire: Uint8Array): DecodedTransaction => this.#decoder.decode(wire);
 
   get state(): LedgerState {
@@ -292,7 +292,7 @@ export class LedgerApplication {
       transactions: included.map(({ hash }) => hash),
     });
     await this.#init.store.synced();
-    this.#newest.keep(block, stored);
+    this.#decoder.forget(this.#newest.keep(block, stored)?.transactions ?? []);
     const state = this.#keeper.advance(overlay.state, block.header.height, changes);
     passReadsOn(this.#state, state, overlay.changes);
     this.#state = state;

@@ -24,12 +24,14 @@ export class NewestBlocks {
     this.#store = store;
   }
 
-  /** `stored` has the block in its canonical bytes. */
-  keep(block: Block, stored: Stored): void {
+  /** `stored` has the block in its canonical bytes. Gives the block that makes room for it. */
+  keep(block: Block, stored: Stored): Block | undefined {
     const { height } = block.header;
     decoded.set(stored.block, block);
     this.#newest.set(height, stored);
+    const oldest = this.#newest.get(height - BLOCKS_KEPT_MAX);
     this.#newest.delete(height - BLOCKS_KEPT_MAX);
+    return oldest && decoded.get(oldest.block);
   }
 
   at(height: number): Stored | undefined {

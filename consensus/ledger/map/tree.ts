@@ -106,8 +106,15 @@ export interface Change {
   readonly value: string | null;
 }
 
+/** Engines take arguments from a plain list twice as fast as from bytes. */
+const keyLetters = Array.from({ length: KEY_BYTES }, () => 0);
+
 /** One character below 256 per byte. */
 export function bytesToText(bytes: Uint8Array): string {
+  if (bytes.length === KEY_BYTES) {
+    for (let i = 0; i < KEY_BYTES; i++) keyLetters[i] = bytes[i] as number;
+    return String.fromCharCode.apply(undefined, keyLetters);
+  }
   if (bytes.length <= 4096) return String.fromCharCode.apply(undefined, bytes as unknown as number[]);
   let text = '';
   for (let i = 0; i < bytes.length; i += 4096) text += bytesToText(bytes.subarray(i, i + 4096));

@@ -11,10 +11,10 @@ import { listCountKey, listItemKey } from '../state-keys.ts';
 import type { ListName } from '../state-keys.ts';
 import type { DecodedTransaction, TransactionOf } from '../transaction.ts';
 
-/** Transactions whose stateless checks were done and passed on this node, by hash in hex. */
+/** Transactions whose stateless checks were done and passed on this node, with the key that their sender had. */
 export interface VerifiedTransactions {
-  has(hash: string): boolean;
-  add(hash: string): void;
+  has(decoded: DecodedTransaction, senderKey: Uint8Array): boolean;
+  add(decoded: DecodedTransaction, senderKey: Uint8Array): void;
 }
 
 /** The block in which transactions run. `verified` spares signatures that this node has checked before. */

@@ -27,6 +27,7 @@ import {
   signKeyChange,
   signTransaction,
   storedHashOf,
+  TransactionDecoder,
 } from '#consensus/ledger';
 import type {
   Applied,
@@ -116,6 +117,7 @@ export class Consortium {
   timeMs = START_MS;
   lastFacts: object = {};
   last: Applied | undefined;
+  readonly #decoder = new TransactionDecoder();
 
   constructor(genesis: Genesis = genesisOf()) {
     this.genesis = genesis;
@@ -148,7 +150,8 @@ export class Consortium {
 
   /** What a mempool says of a transaction, with what this node has verified before. */
   check(wire: Uint8Array, verified: NonNullable<BlockContext['verified']>): string {
-    const applied = applyTransactions(backend, this.state, { ...this.context(), verified }, [wire]);
+    const decode = (bytes: Uint8Array) => this.#decoder.decode(bytes);
+    const applied = applyTransactions(backend, this.state, { ...this.context(), verified, decode }, [wire]);
     return applied.ok ? 'ok' : applied.code;
   }
 

@@ -188,12 +188,6 @@ describe('verification once', () => {
   });
 });
 
-test('the memory of verified transactions is bounded and forgets the oldest', () => {
-  const cache = new VerifiedCache(2);
-  for (const hash of ['a', 'b', 'b', 'c']) cache.add(hash);
-  expect(['a', 'b', 'c'].map((hash) => cache.has(hash))).toEqual([false, true, true]);
-});
-
 describe('decoding once', () => {
   test('gives the same as decoding anew, one object for the same bytes, and refuses what is malformed each time', () => {
     const chain = standardConsortium();
@@ -222,6 +216,18 @@ describe('decoding once', () => {
       decoder.decode(one?.wire.slice() ?? new Uint8Array(0));
     expect([c, b].map((one) => one === again(one))).toEqual([true, true]);
     expect(again(a)).not.toBe(a);
+  });
+
+  test('what was forgotten makes room, and is decoded anew', () => {
+    const chain = standardConsortium();
+    const [a, b, c] = [1, 2, 3].map((nonce) => chain.sign('maria', 'access.report', report, { nonce }));
+    const decoder = new TransactionDecoder(2 * a!.length);
+    const [first, second] = [decoder.decode(a!), decoder.decode(b!)];
+    decoder.forget([b!, b!, c!]);
+    decoder.decode(c!);
+    expect(decoder.decode(a!.slice())).toBe(first);
+    expect(decoder.decode(b!)).not.toBe(second);
+    expect(decoder.decode(b!)).toEqual(second);
   });
 
   test('a block decoded from memory gives the same state as one decoded anew', () => {
