@@ -44,9 +44,9 @@ export interface Member {
  */
 export function memberOf(init: NodeInit): Member {
   const { config, logger, clock = systemClock } = init;
-  const backend = rememberingSignatures(init.backend);
   const genesis = decodeGenesis(init.genesis);
-  const keys = deriveNodeKeys(backend, init.nodeRoot);
+  const keys = deriveNodeKeys(init.backend, init.nodeRoot);
+  const backend = rememberingSignatures(init.backend, keys.validator);
   const named = nodesOf(genesis).find(({ id }) => equalBytes(id, keys.id));
   if (named === undefined && config.peers.length === 0) throw new StartRefused('not-a-member');
   // A key that was copied to the wrong machine would vote against its owner.

@@ -9,7 +9,7 @@ import {
   PROXY_REQUEST_BYTES_MAX,
   PROXY_RESPONSE_BYTES_MAX,
 } from '#node/proxy';
-import { readBackupLog, TRANSACTIONS_TOPIC } from '#node/runtime';
+import { readBackupLog, retentionsOf, TRANSACTIONS_TOPIC } from '#node/runtime';
 import type { CommittedBlock } from '#node/runtime';
 import {
   createNodeServices,
@@ -20,6 +20,7 @@ import {
   HARDENING_MESSAGE_BYTES_MAX,
   HARDENING_PROTOCOL,
   identityKeyStatement,
+  withPause,
 } from '#node/services';
 import type { NodeServices } from '#node/services';
 import { lockDirectory } from '#storage';
@@ -30,7 +31,6 @@ import type { Member, NodeInit } from './member.ts';
 import { lostParts, setDamagedAccountsAside } from './lost-parts.ts';
 import { openParts } from './parts.ts';
 import type { Parts } from './parts.ts';
-import { withId } from './roster.ts';
 import type { Peer } from './roster.ts';
 import { RULES_CONCURRENT_MAX, RULES_MESSAGE_BYTES_MAX, RULES_PROTOCOL } from './rules-talk.ts';
 import { statusOf } from './status.ts';
@@ -41,6 +41,8 @@ export type { NodeInit } from './member.ts';
 const STATUS_MS = 1_000;
 /** And after blocks not more often: a busy network makes dozens a second, and a status takes as long as a small one of them. */
 const STATUS_PAUSE_MS = 100;
+/** Logs, lists and register take the blocks of this time together. Whoever reads them does not wait for that. */
+const FOLLOW_PAUSE_MS = 50;
 
 export interface PhrNode {
   readonly services: NodeServices;
@@ -80,7 +82,8 @@ class RunningNode implements PhrNode {
   readonly #hub = new EventHub();
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
-  #statusAtMs = 0;
+  readonly #emitStatusSoon: () => void;
+  readonly #followChain: () => void;
   #stopped = false;
   #work: Promise<void> = Promise.resolve();
   #fail: (cause: unknown) => void = () => undefined;
@@ -92,6 +95,8 @@ class RunningNode implements PhrNode {
     this.#unlock = disk.unlock;
     this.#lost = disk.lost;
     this.#startedAtMs = member.clock.now();
+    this.#emitStatusSoon = withPause(member.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
+    this.#followChain = withPause(member.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
     const notBegun = new Promise((resolve) => (this.#fail = resolve));
     this.failure = Promise.race([parts.driver.failure, notBegun]);
     this.services = createNodeServices({
@@ -212,16 +217,18 @@ class RunningNode implements PhrNode {
 
   #committed({ block, certificate }: CommittedBlock): void {
     const { header, transactions } = block;
-    const decoded = transactions.map((wire) => this.#parts.application.decode(wire).transaction);
-    for (const transaction of decoded) {
-      if (transaction.kind === 'grant.revoke') this.#parts.proxy.revoked(transaction.body.grant);
+    const { application, proxy, resharer, retention } = this.#parts;
+    let isAboutBlocks = false;
+    for (const wire of transactions) {
+      const { transaction, hash } = application.decode(wire);
+      if (transaction.kind === 'grant.revoke') proxy.revoked(transaction.body.grant);
+      isAboutBlocks ||= retentionsOf(transaction, hash, application.state).length > 0;
     }
-    this.#parts.retention.wake();
-    this.#parts.copies.wake();
-    this.#parts.recordLog.wake();
-    this.#parts.directoryLists.wake();
-    this.#parts.resharer.wake();
-    const proposer = this.#parts.application.validatorsAt(header.height)[header.proposer];
+    // What is to be kept or to go does not wait for other blocks.
+    if (isAboutBlocks) retention.wake();
+    resharer.wake();
+    this.#followChain();
+    const proposer = application.validatorsAt(header.height)[header.proposer];
     this.#followMembers();
     this.#hub.emit({
       kind: 'block',
@@ -242,18 +249,16 @@ class RunningNode implements PhrNode {
     );
   }
 
+  #wakeFollowers(): void {
+    const { copies, directoryLists, recordLog, retention } = this.#parts;
+    for (const follower of [retention, recordLog, directoryLists]) follower.wake();
+    copies.committed();
+  }
+
   /** Members in reach, this node included while it is one. */
   #inReach(): number {
-    const { network, roster } = this.#parts;
-    const { keys } = this.#member;
-    const near = [keys.id, ...network.connected()];
-    return roster.members().filter(
-      (one) =>
-        withId(
-          near.map((id) => ({ id })),
-          one.id,
-        ) !== undefined,
-    ).length;
+    const near = [this.#member.keys.id, ...this.#parts.network.connected()];
+    return this.#parts.roster.members().filter(({ id }) => near.some((one) => equalBytes(one, id))).length;
   }
 
   /** Hangs up on whoever left, dials whoever is to join, as soon as the block says so. */
@@ -268,16 +273,8 @@ class RunningNode implements PhrNode {
     this.#member.logger.info({ members: roster.members().length, left: roster.hasLeft() }, 'members-changed');
   }
 
-  #emitStatusSoon(): void {
-    const sinceMs = performance.now() - this.#statusAtMs;
-    if (sinceMs >= STATUS_PAUSE_MS) return this.#emitStatus();
-    this.#cancelStatus?.();
-    this.#cancelStatus = this.#member.clock.setTimeout(() => this.#emitStatus(), STATUS_PAUSE_MS - sinceMs);
-  }
-
   #emitStatus(): void {
     if (this.#stopped) return;
-    this.#statusAtMs = performance.now();
     this.#cancelStatus?.();
     const status = (): NodeStatus => this.#status();
     this.#hub.emit({

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { DOMAIN, equalBytes, signTagged, verifyTagged } from '#crypto';
+import { DOMAIN, signTagged, verifyTagged } from '#crypto';
 import type { CID } from '#crypto';
 import { decodeBlock, quorum } from '#consensus';
 import { hashTransaction, storedHashOf } from '#consensus/ledger';
@@ -16,7 +16,6 @@ import {
   inSlices,
   LedgerApplication,
   ServingGate,
-  TransactionRelay,
   TRANSACTIONS_TOPIC,
   UnfinishedBlocks,
   withBlocks,
@@ -28,6 +27,7 @@ import type {
   ConsensusPorts,
   DirectoryLists,
   RecordLog,
+  TransactionRelay,
 } from '#node/runtime';
 import { Hardener, IdentityOracle } from '#node/services';
 import type { DirectoryService } from '#node/services';
@@ -39,6 +39,7 @@ import { openCopies, openRetention, openUpkeep } from './open-copies.ts';
 import { openJoining } from './open-joining.ts';
 import type { JoiningParts } from './open-joining.ts';
 import { openLists } from './open-lists.ts';
+import { openRelay } from './open-relay.ts';
 import { Roster, withId } from './roster.ts';
 import { RulesTalk } from './rules-talk.ts';
 import { nodeVersion } from './version.ts';
@@ -97,7 +98,7 @@ export async function openParts(member: Member): Promise<Parts> {
     network,
     journal,
   });
-  const relay = openRelay(member, { store, application, network, driver, roster });
+  const relay = openRelay(member, { files, store, application, network, driver, roster });
   const attachments = openAttachments(member, { store, network, isErased });
   // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
@@ -201,24 +202,6 @@ function openRules(
 ): RulesTalk {
   const own = { rules: application.rules.known, release: nodeVersion };
   return new RulesTalk({ self: keys.id, own, network, peers: () => roster.members(), clock });
-}
-
-function openRelay(
-  { clock, keys }: Member,
-  parts: Pick<Parts, 'store' | 'application' | 'network' | 'driver' | 'roster'>,
-): TransactionRelay {
-  const { store, application, network, driver, roster } = parts;
-  return new TransactionRelay({
-    mempool: application.mempool,
-    store,
-    clock,
-    publish: (bytes) => network.gossip.publish(TRANSACTIONS_TOPIC, bytes),
-    reachesAll: () => {
-      const others = roster.peers().filter(({ id }) => !equalBytes(id, keys.id));
-      return network.connected().length === others.length;
-    },
-    notifyWork: () => driver.notifyWork(),
-  });
 }
 
 function openNetwork(

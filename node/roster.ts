@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
-import { membersAt, readInstitution, readSchedule, readsOf } from '#consensus/ledger';
-import type { InstitutionEntry } from '#consensus/ledger';
+import { epochAt, membersAt, readInstitution, readSchedule, readsOf } from '#consensus/ledger';
+import type { Epoch, InstitutionEntry } from '#consensus/ledger';
 import type { LedgerApplication } from '#node/runtime';
 import type { Member } from './member.ts';
 
@@ -22,6 +22,8 @@ export class Roster {
   #members: readonly InstitutionEntry[] = [];
   #peers: readonly Peer[] = [];
   #names = '';
+  /** The lists follow from these two, which are the same objects while their bytes are. */
+  #epochs: { present: Epoch; last: Epoch } | undefined;
 
   constructor(member: Member, application: LedgerApplication) {
     this.#member = member;
@@ -62,6 +64,9 @@ export class Roster {
     if (height === this.#height) return;
     this.#height = height;
     const { last } = readSchedule(this.#get);
+    const present = epochAt(this.#get, height + 1);
+    if (present === this.#epochs?.present && last === this.#epochs.last) return;
+    this.#epochs = { present, last };
     const members = membersAt(this.#get, height + 1);
     const coming = membersAt(this.#get, last.fromHeight);
     const told = this.#member.config.peers.map(({ node, peerId, addresses }) => ({

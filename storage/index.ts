@@ -17,5 +17,6 @@ export type { PrivateRow } from './row-log.ts';
 export { openStatePages } from './state-pages.ts';
 export type { StatePages } from './state-pages.ts';
 export type { StateRow } from './state-rows.ts';
+export { SubmissionLog } from './submission-log.ts';
 export { STORAGE_ERROR_CODES, StorageError } from './storage-error.ts';
 export type { StorageErrorCode, StorageFacts } from './storage-error.ts';

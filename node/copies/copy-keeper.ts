@@ -40,7 +40,7 @@ export interface CopyKeeperInit extends Omit<MemberWatchInit, 'now' | 'record' |
   /** All institutions that decide now, this one among them. */
   readonly members: () => readonly Uint8Array[];
   readonly connected: () => readonly Uint8Array[];
-  readonly register: Pick<RecordRegister, 'count' | 'advance' | 'record' | 'numberOf'>;
+  readonly register: Pick<RecordRegister, 'count' | 'advance' | 'follow' | 'record' | 'numberOf'>;
   readonly rows: Pick<LedgerStore, 'get' | 'write' | 'writeSoon'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -104,6 +104,12 @@ export class CopyKeeper {
     this.#cancel?.();
     await this.#round;
     this.#own.keep();
+  }
+
+  /** Numbers the records of new blocks while these are in memory, and looks for them a little later. */
+  committed(): void {
+    if (!this.#stopping.signal.aborted) this.#init.register.follow();
+    this.wake();
   }
 
   /** Something was committed, or somebody came or went. */

@@ -2,7 +2,7 @@ import { concatBytes, equalBytes, uint32, utf8 } from '#crypto';
 import { anchoredIn, readPerson, readRecord, readsOf } from '#consensus/ledger';
 import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
 import type { CID } from '#crypto';
-import { blockIn } from '#node/runtime';
+import { beginSlice, blockIn } from '#node/runtime';
 import type { LedgerStore, PrivateRow } from '#storage';
 
 /** number -> record id. */
@@ -72,6 +72,16 @@ export class RecordRegister {
     this.#through = last;
     this.#count = count;
     return last < height();
+  }
+
+  /** Goes on for a moment, and says nothing of a fault: the next `advance` meets it again. */
+  follow(): void {
+    const isOver = beginSlice();
+    try {
+      while (this.advance(1) && !isOver());
+    } catch {
+      // Nothing was written.
+    }
   }
 
   /** The record with this number, or undefined when it was erased or its patient has left. */

@@ -1,6 +1,7 @@
 import type { PrivateKey } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { BlockExchange } from './block-exchange.ts';
+import { DIRECT_PROTOCOL, HANDOVER_PROTOCOL } from './direct-channel.ts';
 import { MemberDirect } from './direct.ts';
 import { MemberGossip } from './gossip.ts';
 import { HeliaBlocks } from './helia-blocks.ts';
@@ -31,6 +32,7 @@ class MemberNetwork implements Network {
   readonly blocks: NetworkBlocks;
   readonly gossip: MemberGossip;
   readonly direct: MemberDirect;
+  readonly handover: MemberDirect;
   readonly #host: Host;
   readonly #membership: Membership;
   readonly #requests: Requests;
@@ -51,7 +53,13 @@ class MemberNetwork implements Network {
     this.#host = createHost({ ...parts, privateKey, listen: init.listen, topics: init.topics, blockstore });
     this.#requests = new Requests(parts);
     this.gossip = new MemberGossip({ ...parts, topics: init.topics });
-    this.direct = new MemberDirect(parts);
+    this.direct = new MemberDirect(DIRECT_PROTOCOL, parts);
+    // What is late here is of no use: it has gone by gossip meanwhile.
+    const short = {
+      directFrameBytesMax: limits.gossipBytesMax,
+      directQueueBytesMax: 2 * limits.gossipBytesMax,
+    };
+    this.handover = new MemberDirect(HANDOVER_PROTOCOL, { ...parts, limits: { ...limits, ...short } });
     this.blocks = new HeliaBlocks({ host: () => this.#started(), store: blockstore, membership });
     this.#host.addBlockBroker(
       new BlockExchange({
@@ -75,6 +83,7 @@ class MemberNetwork implements Network {
     const { libp2p } = this.#host;
     await this.#requests.start(libp2p);
     await this.direct.start(libp2p);
+    await this.handover.start(libp2p);
     this.gossip.start(libp2p.services.pubsub);
     // Dial last: a peer that connects finds every protocol answered.
     this.#keeper = new PeerKeeper({
@@ -94,6 +103,7 @@ class MemberNetwork implements Network {
     this.#keeper?.stop();
     this.gossip.stop();
     this.direct.stop();
+    this.handover.stop();
     this.#requests.stop();
     await this.#host.stop();
   }
@@ -133,11 +143,13 @@ class MemberNetwork implements Network {
 
   membersChanged(): void {
     this.direct.prune();
+    this.handover.prune();
     this.#keeper?.tick();
   }
 
   #peerChanged(node: NodeId, state: 'up' | 'down'): void {
     this.direct.peerChanged(node, state);
+    this.handover.peerChanged(node, state);
     for (const listener of this.#listeners) listener(node, state);
   }
 

@@ -3,13 +3,16 @@ import { FrameQueue } from './frame-queue.ts';
 import { FrameStream } from './frame-stream.ts';
 import type { KnownMember } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
-import type { DirectBacklog, NetworkLogger } from './network.ts';
+import type { DirectBacklog, NetworkLogger, ProtocolId } from './network.ts';
 
 export const DIRECT_PROTOCOL = '/phr/consensus/1.0.0';
+/** Transactions have a stream and a queue of their own: a flood of them pushes out no vote. */
+export const HANDOVER_PROTOCOL = '/phr/transactions/1.0.0';
 const REOPEN_MS = 200;
 
 export interface DirectChannelInit {
   readonly libp2p: Libp2p;
+  readonly protocol: ProtocolId;
   readonly member: KnownMember;
   readonly limits: NetworkLimits;
   readonly logger: NetworkLogger;
@@ -35,23 +38,20 @@ export class DirectChannel {
 
   push(frame: Uint8Array): void {
     this.#queue.push(frame);
-    this.kick();
+    if (this.#frames === undefined || this.#pumping) return this.kick();
+    try {
+      // Nearly always the stream takes it at once, and nobody has to wait for anything.
+      if (!this.#post(this.#frames)) this.#run();
+    } catch {
+      this.#reopenLater();
+    }
   }
 
   /** Starts sending if there is something to send and a connection to send it on. */
   readonly kick = (): void => {
     const { libp2p, member, stopping } = this.#init;
     if (this.#pumping || stopping.aborted || this.#queue.length === 0) return;
-    if (libp2p.getConnections(member.peer).length === 0) return;
-    this.#pumping = true;
-    clearTimeout(this.#reopenTimer);
-    this.#pump().then(
-      () => {
-        this.#pumping = false;
-        this.kick();
-      },
-      () => this.#reopenLater(),
-    );
+    if (libp2p.getConnections(member.peer).length > 0) this.#run();
   };
 
   /** Drops the stream: the connection under it is gone. What is queued waits for the next one. */
@@ -66,18 +66,34 @@ export class DirectChannel {
     this.#queue.clear();
   }
 
+  #run(): void {
+    this.#pumping = true;
+    clearTimeout(this.#reopenTimer);
+    this.#pump().then(
+      () => {
+        this.#pumping = false;
+        this.kick();
+      },
+      () => this.#reopenLater(),
+    );
+  }
+
   async #pump(): Promise<void> {
-    while (this.#queue.length > 0) {
-      this.#frames ??= await this.#open();
-      const frame = this.#queue.shift();
-      if (frame === undefined) return;
-      if (!this.#frames.post(frame)) await this.#frames.drained(this.#stallSignal());
-    }
+    const frames = (this.#frames ??= await this.#open());
+    do await frames.drained(this.#stallSignal());
+    while (!this.#post(frames));
+  }
+
+  /** Sends what waits; false when the stream holds some of it back, and takes no more for now. */
+  #post(frames: FrameStream): boolean {
+    for (let frame = this.#queue.shift(); frame !== undefined; frame = this.#queue.shift())
+      if (!frames.post(frame)) return false;
+    return true;
   }
 
   async #open(): Promise<FrameStream> {
-    const { libp2p, member } = this.#init;
-    const stream: Stream = await libp2p.dialProtocol(member.peer, DIRECT_PROTOCOL, {
+    const { libp2p, member, protocol } = this.#init;
+    const stream: Stream = await libp2p.dialProtocol(member.peer, protocol, {
       signal: this.#stallSignal(),
     });
     // Nothing is ever read on this half.

@@ -1,11 +1,18 @@
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
-import { DIRECT_PROTOCOL, DirectChannel } from './direct-channel.ts';
+import { DirectChannel } from './direct-channel.ts';
 import { FrameStream } from './frame-stream.ts';
 import type { KnownMember, Membership } from './membership.ts';
 import { nodeKey } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
-import type { DirectBacklog, DirectHandler, NetworkDirect, NetworkLogger, NodeId } from './network.ts';
+import type {
+  DirectBacklog,
+  DirectHandler,
+  NetworkDirect,
+  NetworkLogger,
+  NodeId,
+  ProtocolId,
+} from './network.ts';
 
 /** Streams a peer may have open on one connection: the one in use and those whose reset is still under way. */
 const STREAMS_PER_CONNECTION_MAX = 8;
@@ -16,16 +23,23 @@ const NO_BACKLOG: DirectBacklog = { frames: 0, bytes: 0, dropped: 0 };
  * its connection or dropped from a full queue; those who need it ask again.
  */
 export class MemberDirect implements NetworkDirect {
+  readonly #protocol: ProtocolId;
   readonly #membership: Membership;
   readonly #limits: NetworkLimits;
   readonly #logger: NetworkLogger;
   readonly #channels = new Map<string, DirectChannel>();
   readonly #inbound = new Map<string, FrameStream>();
   readonly #handlers: DirectHandler[] = [];
+  /** Members that are connected and have named the protocol. */
+  readonly #speakers = new Set<string>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
-  constructor(init: { membership: Membership; limits: NetworkLimits; logger: NetworkLogger }) {
+  constructor(
+    protocol: ProtocolId,
+    init: { membership: Membership; limits: NetworkLimits; logger: NetworkLogger },
+  ) {
+    this.#protocol = protocol;
     this.#membership = init.membership;
     this.#limits = init.limits;
     this.#logger = init.logger;
@@ -33,7 +47,14 @@ export class MemberDirect implements NetworkDirect {
 
   async start(libp2p: Libp2p): Promise<void> {
     this.#libp2p = libp2p;
-    await libp2p.handle(DIRECT_PROTOCOL, (stream, connection) => this.#receive(stream, connection), {
+    libp2p.addEventListener('peer:identify', ({ detail: { peerId, protocols, connection } }) => {
+      const member = this.#membership.ofPeer(peerId);
+      if (member === undefined || connection.status !== 'open') return;
+      if (protocols.includes(this.#protocol)) this.#speakers.add(member.key);
+      // An earlier release has taken its place: what waits would be offered again and again.
+      else this.#channels.get(member.key)?.stop();
+    });
+    await libp2p.handle(this.#protocol, (stream, connection) => this.#receive(stream, connection), {
       maxInboundStreams: STREAMS_PER_CONNECTION_MAX,
       maxOutboundStreams: STREAMS_PER_CONNECTION_MAX,
     });
@@ -51,8 +72,13 @@ export class MemberDirect implements NetworkDirect {
   /** A connection came or went. */
   peerChanged(node: NodeId, state: 'up' | 'down'): void {
     const channel = this.#channels.get(nodeKey(node));
-    if (state === 'down') channel?.reset();
-    else channel?.kick();
+    if (state === 'up') return channel?.kick();
+    this.#speakers.delete(nodeKey(node));
+    channel?.reset();
+  }
+
+  reaches(node: NodeId): boolean {
+    return this.#speakers.has(nodeKey(node)) && this.#membership.ofNode(node) !== undefined;
   }
 
   /** Forgets what waits for nodes that are no longer members. */
@@ -91,6 +117,7 @@ export class MemberDirect implements NetworkDirect {
     if (this.#libp2p === undefined) throw new NetworkError('not-started');
     const channel = new DirectChannel({
       libp2p: this.#libp2p,
+      protocol: this.#protocol,
       member,
       limits: this.#limits,
       logger: this.#logger,
@@ -128,16 +155,15 @@ export class MemberDirect implements NetworkDirect {
       // Asked again for every message: a member removed a moment ago is not heard.
       const member = this.#membership.ofPeer(connection.remotePeer);
       if (bytes === undefined || member === undefined) return;
-      for (const handler of this.#handlers) await this.#deliver(handler, member, bytes);
-    }
-  }
-
-  async #deliver(handler: DirectHandler, member: KnownMember, bytes: Uint8Array): Promise<void> {
-    try {
-      await handler(member.node, bytes);
-    } catch (error) {
-      const name = error instanceof Error ? error.name : 'unknown';
-      this.#logger.warn({ peer: member.key, error: name }, 'direct-handler-failed');
+      for (const handler of this.#handlers) {
+        try {
+          const pending = handler(member.node, bytes);
+          if (pending !== undefined) await pending;
+        } catch (error) {
+          const name = error instanceof Error ? error.name : 'unknown';
+          this.#logger.warn({ peer: member.key, error: name }, 'direct-handler-failed');
+        }
+      }
     }
   }
 

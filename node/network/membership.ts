@@ -23,6 +23,7 @@ export class Membership {
   #source: readonly Member[] | undefined;
   #byPeer = new Map<string, KnownMember>();
   #byNode = new Map<string, KnownMember>();
+  #others: readonly KnownMember[] = [];
 
   constructor(members: () => readonly Member[], self: NodeId) {
     this.#members = members;
@@ -42,9 +43,9 @@ export class Membership {
   }
 
   /** Every member but self. */
-  others(): KnownMember[] {
+  others(): readonly KnownMember[] {
     this.#refresh();
-    return [...this.#byNode.values()];
+    return this.#others;
   }
 
   #refresh(): void {
@@ -59,6 +60,7 @@ export class Membership {
       this.#byPeer.set(member.peerId, known);
       this.#byNode.set(known.key, known);
     }
+    this.#others = [...this.#byNode.values()];
   }
 }
 

@@ -87,6 +87,8 @@ export interface NetworkDirect {
   send(to: NodeId, bytes: Uint8Array): void;
   /** `send` to every member but self. */
   broadcast(bytes: Uint8Array): void;
+  /** Whether the member is connected and has said that it speaks this protocol. */
+  reaches(node: NodeId): boolean;
   onMessage(handler: DirectHandler): void;
   backlog(to: NodeId): DirectBacklog;
 }
@@ -122,7 +124,10 @@ export interface Network {
   connected(): NodeId[];
   readonly blocks: NetworkBlocks;
   readonly gossip: NetworkGossip;
+  /** Votes, and blocks for who lacks them. */
   readonly direct: NetworkDirect;
+  /** Transactions for the proposer of the next block. */
+  readonly handover: NetworkDirect;
   /**
    * One request, one answer.
    * @throws NetworkError `unknown-peer` | `not-connected` | `timeout` | `aborted` | `busy` | `refused` | `remote-failed` |

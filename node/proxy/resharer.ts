@@ -16,6 +16,7 @@ import {
   readItem,
   readNonce,
   readReshared,
+  readsOf,
   readResharing,
   reshareThreshold,
   RULES,
@@ -137,7 +138,7 @@ export class Resharer {
     });
   }
 
-  readonly #get = (key: Uint8Array): Uint8Array | undefined => this.#init.head().state.get(key);
+  readonly #get = (key: Uint8Array): Uint8Array | undefined => readsOf(this.#init.head().state)(key);
 
   /** The members of the next block: what a transaction that is made now is judged by. */
   #epoch(): ReturnType<typeof epochAt> {

@@ -14,9 +14,17 @@ import type { BlockBody, Certificate, Effect, Event, Outward, Proposal, Rules } 
 import { fromHex, toHex } from '#crypto';
 import { breathe } from './clock.ts';
 import { HeadStatements } from './consensus-heads.ts';
+import { Inbox } from './consensus-inbox.ts';
+import type { Input } from './consensus-inbox.ts';
 import { VoteJournal } from './consensus-journal.ts';
 import { ConsensusPeers } from './consensus-peers.ts';
-import type { ConsensusDriver, ConsensusPorts, DriverStatus, Freshness } from './consensus-ports.ts';
+import type {
+  ConsensusDriver,
+  ConsensusPorts,
+  DriverStatus,
+  Freshness,
+  OpenBlock,
+} from './consensus-ports.ts';
 import { buildProposal, judgeProposal } from './consensus-proposals.ts';
 import { Seats } from './consensus-seats.ts';
 import { isHeld, verifyCertified } from './consensus-sync.ts';
@@ -32,17 +40,6 @@ export const ROUND_TIMEOUT_MS = 1_000;
 export const RESEND_MS = 500;
 /** Head statements and a look at the clock. */
 export const HEARTBEAT_TICK_MS = 1_000;
-/** Beyond this, clocks are not just a slow link apart, and proposals are refused for their time. */
-export const CLOCK_OFFSET_MS_MAX = 2_000;
-/** What of one peer may wait to be handled; more is dropped, and repeated by whoever needs it. */
-export const WAITING_MESSAGES_MAX = 1_024;
-export const WAITING_BYTES_MAX = 32 * 1024 * 1024;
-
-type Input =
-  | { readonly kind: 'event'; readonly event: Event<BlockBody> }
-  | { readonly kind: 'wire'; readonly from: number; readonly bytes: Uint8Array }
-  | { readonly kind: 'range'; readonly from: number; readonly blocks: readonly CertifiedBytes[] }
-  | { readonly kind: 'tick' };
 
 /** Makes the driver of one node; nothing happens before `start`. */
 export function createConsensusDriver(ports: ConsensusPorts): ConsensusDriver {
@@ -62,19 +59,18 @@ class Driver implements ConsensusDriver {
   readonly #catchUp: CatchUp;
   readonly #votes: VoteJournal;
   readonly #past: OwnPast;
-  readonly #waiting = new Map<number, { messages: number; bytes: number }>();
+  readonly #inbox = new Inbox();
   readonly #timers = new Map<string, () => void>();
   readonly #onCommit: ((block: Block, certificate: CommitCertificate) => void)[] = [];
+  readonly #onLock: ((block: Block) => void)[] = [];
   readonly #forks: ForkWatch;
   readonly #onEvidence: ((evidence: Uint8Array, validator: Uint8Array) => void)[] = [];
   #fail: (cause: unknown) => void = () => undefined;
   #core: PbftCore<BlockBody> | undefined;
   #peers: ConsensusPeers | undefined;
-  #inbox: Input[] = [];
   #outbox: Outward<BlockBody>[] = [];
   #looping = false;
   #running: Promise<void> | undefined;
-  #clockDiffers = false;
   #isOutdated = false;
   #state: 'new' | 'running' | 'stopped' = 'new';
 
@@ -115,7 +111,7 @@ class Driver implements ConsensusDriver {
     this.#catchUp.reached(height, clock.now());
     transport.onMessage((id, bytes) => {
       const from = this.#seats.numberOf(id);
-      if (from !== undefined && from !== this.#seats.self) this.#hear(from, bytes);
+      if (from !== undefined && from !== this.#seats.self) this.#push({ kind: 'wire', from, bytes });
     });
     this.#push({ kind: 'tick' });
     this.#push({ kind: 'event', event: { kind: 'start' } });
@@ -124,7 +120,7 @@ class Driver implements ConsensusDriver {
   async stop(): Promise<void> {
     this.#state = 'stopped';
     for (const cancel of this.#timers.values()) cancel();
-    this.#inbox = [];
+    this.#inbox.clear();
     await this.#running;
   }
 
@@ -150,6 +146,19 @@ class Driver implements ConsensusDriver {
     return this.#heads.freshness();
   }
 
+  openBlock(): OpenBlock | undefined {
+    const core = this.#core?.status();
+    if (core === undefined || core.abstains || core.round > 0) return undefined;
+    const height = core.phase === 'idle' || core.phase === 'proposing' ? core.height : core.height + 1;
+    const validators = this.#seats.setAt(height);
+    const proposer = validators?.[this.#rules.proposerOf(height, 0, validators.length)];
+    return proposer && { height, proposer: proposer.id, isNear: core.phase !== 'preparing' };
+  }
+
+  onLock(listener: (block: Block) => void): void {
+    this.#onLock.push(listener);
+  }
+
   onCommit(listener: (block: Block, certificate: CommitCertificate) => void): void {
     this.#onCommit.push(listener);
   }
@@ -162,25 +171,6 @@ class Driver implements ConsensusDriver {
     this.#forks.onFork(listener);
   }
 
-  #hear(from: number, bytes: Uint8Array): void {
-    const waiting = this.#waiting.get(from) ?? { messages: 0, bytes: 0 };
-    this.#waiting.set(from, waiting);
-    if (waiting.messages >= WAITING_MESSAGES_MAX) return;
-    if (waiting.bytes + bytes.length > WAITING_BYTES_MAX) return;
-    waiting.messages++;
-    waiting.bytes += bytes.length;
-    this.#push({ kind: 'wire', from, bytes });
-  }
-
-  #handle(from: number, bytes: Uint8Array): void {
-    const waiting = this.#waiting.get(from);
-    if (waiting !== undefined) {
-      waiting.messages--;
-      waiting.bytes -= bytes.length;
-    }
-    this.#peers?.receive(from, bytes);
-  }
-
   #push(input: Input): void {
     if (this.#state !== 'running') return;
     this.#inbox.push(input);
@@ -191,7 +181,7 @@ class Driver implements ConsensusDriver {
 
   async #run(): Promise<void> {
     try {
-      while (this.#state === 'running' && this.#inbox.length + this.#outbox.length > 0) {
+      while (this.#state === 'running' && (!this.#inbox.isEmpty || this.#outbox.length > 0)) {
         this.#stepWaiting();
         await this.#past.remember();
         await this.#votes.sync();
@@ -199,7 +189,8 @@ class Driver implements ConsensusDriver {
         this.#outbox = [];
         for (const effect of outward) {
           if (this.#isStopped()) return;
-          await this.#perform(effect);
+          const pending = this.#perform(effect);
+          if (pending !== undefined) await pending;
         }
       }
     } catch (error) {
@@ -225,7 +216,7 @@ class Driver implements ConsensusDriver {
       if (input.kind === 'event') this.#step(input.event);
       else if (input.kind === 'tick') this.#tick();
       else if (input.kind === 'range') this.#takeRange(input.from, input.blocks);
-      else this.#handle(input.from, input.bytes);
+      else this.#peers?.receive(input.from, input.bytes);
     }
   }
 
@@ -242,25 +233,28 @@ class Driver implements ConsensusDriver {
     }
   }
 
-  async #perform(effect: Outward<BlockBody>): Promise<void> {
+  /** Gives a promise where it takes time. */
+  #perform(effect: Outward<BlockBody>): Promise<void> | void {
     switch (effect.kind) {
       case 'send': {
-        const to = effect.to === 'all' ? 'all' : this.#seats.peerAt(effect.message.vote.height, effect.to);
+        const { kind, height, hash } = effect.message.vote;
+        const locked = kind === 'commit' && hash !== null ? this.#core?.bodyOf(height, hash) : undefined;
+        // Before the vote: what is for the next proposer is to be there when this block is decided.
+        if (locked !== undefined) for (const listener of this.#onLock) listener(locked.body.block);
+        const to = effect.to === 'all' ? 'all' : this.#seats.peerAt(height, effect.to);
         const message = encodeMessage(effect.message);
         return to === undefined ? undefined : this.#peers?.send(to, { kind: 'vote', message });
       }
       case 'timer':
         return this.#setTimer(effect);
-      case 'build': {
-        const block = this.#peers?.hasWork(effect.round) ? await buildProposal(this.#ports) : null;
-        return this.#event({ kind: 'built', height: effect.height, round: effect.round, block });
-      }
+      case 'build':
+        return this.#build(effect);
       case 'validate':
-        return await this.#validate(effect);
+        return this.#validate(effect);
       case 'needBlock':
         return this.#peers?.send('all', { kind: 'need', height: effect.height, hash: fromHex(effect.hash) });
       case 'decided':
-        return await this.#commit(effect.block, effect.certificate);
+        return this.#commit(effect.block, effect.certificate);
       case 'evidence': {
         const { height, validator } = effect.first;
         const accused = this.#seats.setAt(height)?.[validator]?.id ?? new Uint8Array(32);
@@ -279,6 +273,11 @@ class Driver implements ConsensusDriver {
         this.#look();
       }
     }
+  }
+
+  async #build({ height, round }: Effect<BlockBody> & { kind: 'build' }): Promise<void> {
+    const block = this.#peers?.hasWork(round) ? await buildProposal(this.#ports) : null;
+    this.#event({ kind: 'built', height, round, block });
   }
 
   async #validate(effect: Effect<BlockBody> & { kind: 'validate' }): Promise<void> {
@@ -310,7 +309,7 @@ class Driver implements ConsensusDriver {
     this.#look();
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
     for (const listener of this.#onCommit) listener(block, commitCertificate);
-    if (this.#inbox[0]?.kind === 'range') await breathe(clock);
+    if (this.#inbox.isInRange) await breathe(clock);
   }
 
   #event(event: Event<BlockBody>): void {
@@ -335,21 +334,12 @@ class Driver implements ConsensusDriver {
     this.#peers?.announce();
     this.#past.tick();
     this.#look();
-    this.#compareClocks();
+    this.#heads.compareClocks();
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
     this.#timers.set(
       'tick',
       this.#ports.clock.setTimeout(() => this.#push({ kind: 'tick' }), HEARTBEAT_TICK_MS),
     );
-  }
-
-  /** A clock that is off makes this node refuse what the others propose: said once, and again when it is right. */
-  #compareClocks(): void {
-    const offsetMs = this.#heads.clockOffsetMs();
-    const differs = Math.abs(offsetMs) > CLOCK_OFFSET_MS_MAX;
-    if (differs === this.#clockDiffers) return;
-    this.#clockDiffers = differs;
-    this.#ports.logger.warn({ othersAheadMs: offsetMs }, differs ? 'clock-differs' : 'clock-agrees');
   }
 
   /** Is this node where the network is? If not, it asks for blocks and stays silent. */
@@ -358,7 +348,7 @@ class Driver implements ConsensusDriver {
     if (!application.knowsRules()) return this.#waitForRelease();
     this.#step({ kind: 'abstain', on: this.#past.isSilent() || this.#catchUp.isBehind() });
     // While what was given is still being taken, asking for the rest would bring it again after every block of it.
-    const request = this.#inbox[0]?.kind === 'range' ? undefined : this.#catchUp.next(clock.now());
+    const request = this.#inbox.isInRange ? undefined : this.#catchUp.next(clock.now());
     if (request !== undefined) this.#peers?.send(request.validator, { kind: 'sync', from: request.from });
   }
 
@@ -374,7 +364,7 @@ class Driver implements ConsensusDriver {
   #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
     for (const [position, item] of blocks.entries()) {
       if (this.#isDeciding()) {
-        this.#inbox.unshift({ kind: 'range', from, blocks: blocks.slice(position) });
+        this.#inbox.putBack({ kind: 'range', from, blocks: blocks.slice(position) });
         return;
       }
       if (isHeld(this.#ports, item)) continue;

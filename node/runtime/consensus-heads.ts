@@ -13,6 +13,9 @@ export const HEAD_FRESH_MS = 5_000;
  */
 const HEAD_STATED_MS = 10_000;
 
+/** Beyond this, clocks are not just a slow link apart, and proposals are refused for their time. */
+export const CLOCK_OFFSET_MS_MAX = 2_000;
+
 interface Heard {
   readonly height: number;
   readonly statedAtMs: number;
@@ -25,6 +28,7 @@ export class HeadStatements {
   readonly #seats: Seats;
   /** By peer number. */
   readonly #heard = new Map<number, Heard>();
+  #clockDiffers = false;
 
   constructor(ports: ConsensusPorts, seats: Seats) {
     this.#ports = ports;
@@ -90,6 +94,15 @@ export class HeadStatements {
     const fresh = [...this.#heard.values()].filter((heard) => isFresh(heard, nowMs));
     const offsets = fresh.map(({ statedAtMs, seenAtMs }) => statedAtMs - seenAtMs).toSorted((a, b) => a - b);
     return offsets.length < 2 ? 0 : (offsets[Math.floor((offsets.length - 1) / 2)] ?? 0);
+  }
+
+  /** A clock that is off makes this node refuse what the others propose: said once, and again when it is right. */
+  compareClocks(): void {
+    const offsetMs = this.clockOffsetMs();
+    const differs = Math.abs(offsetMs) > CLOCK_OFFSET_MS_MAX;
+    if (differs === this.#clockDiffers) return;
+    this.#clockDiffers = differs;
+    this.#ports.logger.warn({ othersAheadMs: offsetMs }, differs ? 'clock-differs' : 'clock-agrees');
   }
 
   lastSeen(): PeerHead[] {

@@ -88,6 +88,15 @@ export interface Freshness {
   readonly newest: number;
 }
 
+/** The next block that can still take a transaction. */
+export interface OpenBlock {
+  readonly height: number;
+  /** The id of who makes it. */
+  readonly proposer: Uint8Array;
+  /** False while the block before it is still being prepared: more transactions may come until then. */
+  readonly isNear: boolean;
+}
+
 export interface ConsensusDriver {
   /** Reads the journal and begins. Rejects with `journal-foreign`, or what the journal throws. */
   start(): Promise<void>;
@@ -96,6 +105,10 @@ export interface ConsensusDriver {
   notifyWork(): void;
   status(): DriverStatus;
   freshness(): Freshness;
+  /** Undefined when this node can not tell: it is behind, or a round has failed. */
+  openBlock(): OpenBlock | undefined;
+  /** This node has just voted to commit the block: the next one is about to be made. */
+  onLock(listener: (block: Block) => void): void;
   onCommit(listener: (block: Block, certificate: CommitCertificate) => void): void;
   /** `evidence` as blocks carry it (`decodeEvidence`); `validator` is the accused node's id. */
   onEvidence(listener: (evidence: Uint8Array, validator: Uint8Array) => void): void;

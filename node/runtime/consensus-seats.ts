@@ -5,6 +5,7 @@ import type { ConsensusPorts } from './consensus-ports.ts';
 
 /** Peers that are told apart; the network lets members in only, and every member of every time is far below this. */
 const PEERS_MAX = 1_024;
+const SETS_MAX = 16;
 
 /**
  * Who is who at which height. A validator's index in votes is its place in the set of that height, and changes with the
@@ -15,6 +16,8 @@ export class Seats {
   readonly #ports: ConsensusPorts;
   readonly #ids: Uint8Array[] = [];
   readonly #numbers = new Map<string, number>();
+  /** Of the last few heights that were asked for: every vote asks, and a set that is known never changes. */
+  readonly #sets = new Map<number, ValidatorSet>();
 
   constructor(ports: ConsensusPorts) {
     this.#ports = ports;
@@ -75,6 +78,11 @@ export class Seats {
   }
 
   #setAt(height: number): ValidatorSet {
-    return this.#ports.application.validatorsAt(height);
+    let set = this.#sets.get(height);
+    if (set !== undefined) return set;
+    set = this.#ports.application.validatorsAt(height);
+    if (this.#sets.size >= SETS_MAX) this.#sets.clear();
+    if (height <= this.knownHeight) this.#sets.set(height, set);
+    return set;
   }
 }

@@ -13,7 +13,8 @@ export {
 } from './changes-ahead.ts';
 export { beginSlice, inSlices, systemClock } from './clock.ts';
 export type { Clock } from './clock.ts';
-export { CLOCK_OFFSET_MS_MAX, createConsensusDriver } from './consensus-driver.ts';
+export { createConsensusDriver } from './consensus-driver.ts';
+export { CLOCK_OFFSET_MS_MAX } from './consensus-heads.ts';
 export type { ConsensusDriver, ConsensusPorts } from './consensus-ports.ts';
 export { WIRE_BYTES_MAX } from './consensus-wire.ts';
 export { DirectoryLists } from './directory/directory-lists.ts';
@@ -32,6 +33,7 @@ export { answerPast, PAST_PROTOCOL, PAST_REQUEST_BYTES_MAX, PastBlocks, readPast
 export { RecordLog } from './record-log.ts';
 export { TagIndex } from './tag-index.ts';
 export type { RulesGate } from './rules-gate.ts';
+export { retentionsOf } from './retention-rules.ts';
 export { ServingGate } from './serving-gate.ts';
 export { setChanges } from './set-changes.ts';
 export { judgingInParts } from './signatures-ahead.ts';

@@ -59,8 +59,8 @@ export class Mempool {
   readonly #waiting = new Map<string, Set<(settlement: Settlement) => void>>();
   #bytes = 0;
   #ready = 0;
-  /** Told when a transaction submitted here is in a block or can no longer apply. */
-  onOwnGone: (hash: Uint8Array) => void = () => undefined;
+  /** Told when a transaction submitted here is refused after all, before its sender is. */
+  onOwnRefused: (wire: Uint8Array) => void = () => undefined;
 
   constructor(ledger: MempoolLedger) {
     this.#ledger = ledger;
@@ -105,24 +105,26 @@ export class Mempool {
 
   /** Waits until the transaction is committed or refused for good, or the signal aborts. Never rejects. */
   wait(hash: Uint8Array, signal: AbortSignal): Promise<Settlement> {
+    return this.watch(hash, signal).settlement;
+  }
+
+  /** As `wait`, for who has further reasons to give up. */
+  watch(hash: Uint8Array, signal: AbortSignal): { settlement: Promise<Settlement>; giveUp: () => void } {
     const key = toHex(hash);
-    return new Promise((resolve) => {
-      const listeners = this.#waiting.get(key) ?? new Set();
-      this.#waiting.set(key, listeners);
-      const leave = (): void => {
-        listeners.delete(settle);
-        if (listeners.size === 0) this.#waiting.delete(key);
-        signal.removeEventListener('abort', aborted);
-      };
-      const settle = (settlement: Settlement): void => {
-        leave();
-        resolve(settlement);
-      };
-      const aborted = (): void => settle({ kind: 'given-up' });
-      listeners.add(settle);
-      if (signal.aborted) aborted();
-      else signal.addEventListener('abort', aborted);
-    });
+    const { promise: settlement, resolve } = Promise.withResolvers<Settlement>();
+    const listeners = this.#waiting.get(key) ?? new Set();
+    this.#waiting.set(key, listeners);
+    const settle = (outcome: Settlement): void => {
+      if (!listeners.delete(settle)) return;
+      if (listeners.size === 0) this.#waiting.delete(key);
+      signal.removeEventListener('abort', giveUp);
+      resolve(outcome);
+    };
+    const giveUp = (): void => settle({ kind: 'given-up' });
+    listeners.add(settle);
+    if (signal.aborted) giveUp();
+    else signal.addEventListener('abort', giveUp);
+    return { settlement, giveUp };
   }
 
   /** Candidates for a block: priority kinds first, then one by one over institutions, nonces of a sender in order. */
@@ -149,18 +151,16 @@ export class Mempool {
     return [...chosen].slice(0, countMax);
   }
 
-  /** Own transactions that a block could take, to be sent around again: what waits for an earlier one waits here. */
-  ownPending(): Uint8Array[] {
+  /** Own transactions that a block could take, to be sent around again; with `all` those too that wait for an earlier one. */
+  ownPending(which: 'ready' | 'all' = 'ready'): Uint8Array[] {
     return [...this.#entries.values()]
-      .filter(({ own, ready }) => own && ready)
+      .filter(({ own, ready }) => own && (ready || which === 'all'))
       .map(({ decoded }) => decoded.wire);
   }
 
   /** A transaction did not apply when a block was built: out, and its waiters are told. */
   refuse(hash: Uint8Array, refusal: Refusal): void {
-    const key = toHex(hash);
-    this.#remove(key);
-    this.#settle(key, { kind: 'refused', refusal });
+    this.#refuse(toHex(hash), refusal);
   }
 
   /** After a block: settles what it holds, drops what it outdated, tries again what was parked. */
@@ -177,15 +177,38 @@ export class Mempool {
     for (const [key, entry] of this.#entries) {
       const isLate = entry.decoded.transaction.expiresAtHeight <= height;
       if (!isLate && !senders.has(entry.sender)) continue;
-      const verdict = this.#ledger.check(entry.decoded);
-      this.#mark(entry, verdict.ok);
-      if (verdict.ok || verdict.code === 'nonce-ahead') continue;
-      this.#remove(key);
-      this.#settle(key, { kind: 'refused', refusal: verdict });
+      this.#judge(key, entry);
     }
     const parked = [...this.#parked.values()];
     this.#parked.clear();
     for (const decoded of parked) this.admit(decoded.wire, false);
+  }
+
+  /** Whether it waits here for a block. */
+  has(hash: Uint8Array): boolean {
+    return this.#entries.has(toHex(hash));
+  }
+
+  /** Asks the ledger again about one that waits, as a block of others may have outdated it. False when it waits no more. */
+  recheck(hash: Uint8Array): boolean {
+    const key = toHex(hash);
+    const entry = this.#entries.get(key);
+    return entry !== undefined && this.#judge(key, entry);
+  }
+
+  #judge(key: string, entry: Entry): boolean {
+    const verdict = this.#ledger.check(entry.decoded);
+    this.#mark(entry, verdict.ok);
+    if (verdict.ok || verdict.code === 'nonce-ahead') return true;
+    this.#refuse(key, verdict);
+    return false;
+  }
+
+  #refuse(key: string, refusal: Refusal): void {
+    const entry = this.#entries.get(key);
+    if (entry?.own === true) this.onOwnRefused(entry.decoded.wire);
+    this.#remove(key);
+    this.#settle(key, { kind: 'refused', refusal });
   }
 
   #park(key: string, decoded: DecodedTransaction): Admission {
@@ -228,8 +251,7 @@ export class Mempool {
     const [own, others] = [early.filter(([, one]) => one.own), early.filter(([, one]) => !one.own)];
     for (const [key] of [...others, ...own]) {
       if (this.#hasRoom(decoded)) return true;
-      this.#remove(key);
-      this.#settle(key, { kind: 'refused', refusal: { ok: false, code: 'nonce-ahead', facts: {} } });
+      this.#refuse(key, { ok: false, code: 'nonce-ahead', facts: {} });
     }
     return this.#hasRoom(decoded);
   }
@@ -254,7 +276,6 @@ export class Mempool {
     this.#entries.delete(key);
     this.#mark(entry, false);
     this.#bytes -= entry.decoded.wire.length;
-    if (entry.own) this.onOwnGone(entry.decoded.hash);
     const left = (this.#perSender.get(entry.sender) ?? 1) - 1;
     if (left === 0) this.#perSender.delete(entry.sender);
     else this.#perSender.set(entry.sender, left);

@@ -48,6 +48,7 @@ export class Looks {
   }
 
   committed(events: readonly Pick<LedgerEvent, 'kind' | 'patient'>[]): void {
+    if (this.#watched.size === 0) return;
     for (const { kind, patient } of events)
       if (patient !== null && READING.has(kind)) this.#look(stateKeys.look(patient));
   }

@@ -272,24 +272,21 @@ async function submit(
   const committed = isSpent ? init.store.findTransaction(hash) : undefined;
   if (committed !== undefined) return { hash, height: committed.height };
   if (!init.quorumInReach()) throw new ServiceError('no-quorum', { transaction: toHex(hash) });
-  await spreadAttachments(init, transaction, signal);
-  const over = new AbortController();
-  const end = (): void => over.abort();
-  // Not `AbortSignal.timeout`: that goes off for each, long after its block. Nor `any`: a listener takes a quarter of its time.
-  const cancel = init.setTimeout(end, init.submitTimeoutMs);
-  if (signal.aborted) end();
-  else signal.addEventListener('abort', end, { once: true });
+  const attachments = attachmentsOf(sent);
+  if (attachments.length > 0) await spreadAttachments(init, attachments, signal);
   // The wait begins before the transaction is in, or a quick block would be missed.
-  const settlement = init.application.mempool.wait(hash, over.signal);
-  void settlement.then(cancel);
+  const { settlement, giveUp } = init.application.mempool.watch(hash, signal);
   const admission = init.relay.submit(transaction);
   if (admission.kind !== 'new' && admission.kind !== 'known') {
-    over.abort();
+    giveUp();
     if (admission.kind === 'refused') throw refused(admission.refusal);
     if (admission.kind === 'full') throw new ServiceError('mempool-full');
     throw new ServiceError('malformed', { part: 'transaction' });
   }
+  // Not `AbortSignal.timeout`: that goes off for each, long after its block.
+  const cancel = init.setTimeout(giveUp, init.submitTimeoutMs);
   const outcome = await settlement;
+  cancel();
   if (outcome.kind === 'refused') throw refused(outcome.refusal);
   if (outcome.kind === 'given-up')
     throw new ServiceError('not-committed-in-time', { transaction: toHex(hash) });
@@ -299,11 +296,9 @@ async function submit(
 /** What the transaction links is on f+1 nodes before it goes out: a committed grant must not hang on one disk. */
 async function spreadAttachments(
   init: NodeServicesInit,
-  transaction: Uint8Array,
+  attachments: readonly CID[],
   signal: AbortSignal,
 ): Promise<void> {
-  const attachments = attachmentsOf(decoded(init, transaction).transaction);
-  if (attachments.length === 0) return;
   try {
     await init.spread(attachments, { signal });
   } catch (cause) {

@@ -1,3 +1,4 @@
+import { multiaddr } from '@multiformats/multiaddr';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Mesh, text, textOf, turn, until } from './mesh.ts';
 
@@ -129,6 +130,37 @@ describe('direct messages', () => {
       expect(heard.every(({ bytes }) => bytes.byteLength < 1000)).toBe(true);
     } finally {
       await other.stop();
+    }
+  });
+});
+
+describe('transactions for a proposer', () => {
+  it('have a line of their own, to members that are there and speak it', async () => {
+    const heard: string[] = [];
+    const mesh = await Mesh.start(2, undefined, (network) => {
+      network.direct.onMessage((_from, bytes) => void heard.push(textOf(bytes)));
+      // Never done with the first.
+      network.handover.onMessage(() => new Promise(() => void heard.push('transactions')));
+    });
+    try {
+      const [{ network }, other] = [mesh.node(0), mesh.node(1)];
+      await until(() => network.handover.reaches(other.id));
+      for (let i = 0; i < 40; i += 1) network.handover.send(other.id, new Uint8Array(500_000));
+      await until(() => heard.length > 0);
+      network.direct.send(other.id, text('vote'));
+      await until(() => heard.includes('vote'));
+      expect(heard).toEqual(['transactions', 'vote']);
+      expect(network.handover.backlog(other.id).bytes).toBeLessThanOrEqual(2 << 20);
+      await other.network.stop();
+      await until(() => !network.handover.reaches(other.id));
+      network.handover.send(other.id, text('waits'));
+      // The same member with an earlier release.
+      const earlier = await mesh.stranger({ seed: other.peerSeed });
+      await earlier.dial(multiaddr(`${network.addresses()[0]}/p2p/${network.peerId}`));
+      await until(() => network.handover.backlog(other.id).frames === 0);
+      expect([network.connected(), network.handover.reaches(other.id)]).toEqual([[other.id], false]);
+    } finally {
+      await mesh.stop();
     }
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rememberingSignatures, SIGNATURES_REMEMBERED_MAX } from '../../../node/signature-memory.ts';
+import { rememberingSignatures, SIGNATURES_REMEMBERED } from '../../../node/signature-memory.ts';
 import { backend } from '../ledger/consortium.ts';
 
 const { publicKey, secretKey } = backend.signatures.keyPair(new Uint8Array(32).fill(7));
@@ -36,10 +36,28 @@ test('a good signature is checked once; with any byte of it, its message or its 
 test('it forgets the oldest', () => {
   const memory = counted(true);
   const numbered = (i: number): Uint8Array => new Uint8Array(new Uint32Array(8).fill(i).buffer);
-  for (let i = 0; i <= SIGNATURES_REMEMBERED_MAX; i++) memory.verify(signature, numbered(i), publicKey);
+  for (let i = 0; i <= 2 * SIGNATURES_REMEMBERED; i++) memory.verify(signature, numbered(i), publicKey);
   const { checks } = memory;
-  memory.verify(signature, numbered(1), publicKey);
+  memory.verify(signature, numbered(SIGNATURES_REMEMBERED), publicKey);
   expect(memory.checks).toBe(checks);
   memory.verify(signature, numbered(0), publicKey);
   expect(memory.checks).toBe(checks + 1);
+});
+
+test('what it signed with its own key is not checked, and counts under no other key', () => {
+  let checks = 0;
+  const verify: typeof backend.signatures.verify = (...args) => {
+    checks += 1;
+    return backend.signatures.verify(...args);
+  };
+  const own = { publicKey, secretKey };
+  const { signatures } = rememberingSignatures(
+    { ...backend, signatures: { ...backend.signatures, verify } },
+    own,
+  );
+  const other = backend.signatures.keyPair(new Uint8Array(32).fill(8));
+  expect(signatures.verify(signatures.sign(message, secretKey), message, publicKey)).toBe(true);
+  expect(checks).toBe(0);
+  expect(signatures.verify(signature, message, other.publicKey)).toBe(false);
+  expect(signatures.verify(signatures.sign(message, other.secretKey), message, publicKey)).toBe(false);
 });

@@ -1,0 +1,34 @@
+import { join } from 'node:path';
+import { equalBytes } from '#crypto';
+import { TransactionRelay, TRANSACTIONS_TOPIC } from '#node/runtime';
+import { SubmissionLog } from '#storage';
+import type { Member } from './member.ts';
+import type { Parts } from './parts.ts';
+
+/** The ways of a transaction from where it is submitted to the block that takes it. */
+export function openRelay(
+  { clock, config, keys }: Member,
+  parts: Pick<Parts, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'>,
+): TransactionRelay {
+  const { files, store, application, network, driver, roster } = parts;
+  const relay = new TransactionRelay({
+    self: keys.id,
+    mempool: application.mempool,
+    log: files.adopt(new SubmissionLog(join(config.dataDir, 'submissions.log')), (it) => it.close()),
+    store,
+    clock,
+    link: network.handover,
+    openBlock: () => driver.openBlock(),
+    hashOf: (wire) => application.decode(wire).hash,
+    publish: (bytes) => network.gossip.publish(TRANSACTIONS_TOPIC, bytes),
+    reachesAll: () => {
+      const others = roster.peers().filter(({ id }) => !equalBytes(id, keys.id));
+      return network.connected().length === others.length;
+    },
+    notifyWork: () => driver.notifyWork(),
+  });
+  network.handover.onMessage((_from, bytes) => relay.handover.receive(bytes));
+  driver.onLock(({ transactions }) => relay.handover.locked(transactions));
+  driver.onCommit(() => relay.handover.committed());
+  return relay;
+}

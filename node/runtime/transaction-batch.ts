@@ -1,0 +1,43 @@
+import { decode, encode } from '#crypto';
+import { TRANSACTION_BYTES_MAX } from '#consensus/ledger';
+
+const BATCH_BYTES_MAX = 512 * 1024;
+const BATCH_TRANSACTIONS_MAX = 256;
+
+/** Transactions as nodes send them to each other, several to a message: single ones of 1 KB top out below 1,900 a second. */
+export interface Batch {
+  readonly transactions: Uint8Array[];
+  /** Its sender sent it to every member itself; release 0.1.0 never says so. */
+  readonly isEverywhere: boolean;
+}
+
+/** Takes from the front of a queue what fits into one message. */
+export function takeBatch(queue: Uint8Array[]): Uint8Array[] {
+  let bytes = 0;
+  let count = 0;
+  for (const wire of queue) {
+    bytes += wire.length + 8;
+    if (count > 0 && (bytes > BATCH_BYTES_MAX || count >= BATCH_TRANSACTIONS_MAX)) break;
+    count += 1;
+  }
+  return queue.splice(0, count);
+}
+
+/** @param attempt makes other bytes of what is sent again, since gossip swallows identical ones */
+export function encodeBatch({ transactions, isEverywhere }: Batch, attempt = 0): Uint8Array {
+  return encode({ attempt, everywhere: isEverywhere, transactions });
+}
+
+/** Undefined for anything else than a batch. */
+export function decodeBatch(bytes: Uint8Array): Batch | undefined {
+  try {
+    const value = decode(bytes, BATCH_BYTES_MAX + TRANSACTION_BYTES_MAX);
+    if (typeof value !== 'object' || value === null || !('transactions' in value)) return undefined;
+    const { transactions } = value;
+    if (!Array.isArray(transactions) || transactions.length > BATCH_TRANSACTIONS_MAX) return undefined;
+    if (!transactions.every((wire) => wire instanceof Uint8Array)) return undefined;
+    return { transactions, isEverywhere: 'everywhere' in value && value.everywhere === true };
+  } catch {
+    return undefined;
+  }
+}
