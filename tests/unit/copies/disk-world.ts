@@ -186,6 +186,7 @@ export class DiskWorld {
           count = this.records.length;
           return false;
         },
+        follow: () => undefined,
         record,
         numberOf: (id) => {
           const number = this.records.findIndex((one) => toHex(one.id) === toHex(id));
