@@ -3,9 +3,9 @@
  * time of all nodes with 1 and 64 outstanding, anchors of batches, proven reads among the postings these make, memory of
  * a node. Run: `node tests/bench/network.ts [seconds for each load, default 15] [nodes, default 4] [first port]`
  *
- * With etcd installed (Debian: `apt-get install etcd-server`), clusters of it take the same loads in the same run, values
+ * With etcd installed (Debian: `apt-get install etcd-server`), a cluster of as many members takes the same loads in the same run, values
  * as large as our transactions, asked over all members. Raft replicates what one leader says, believes its members and
- * checks no signature: two of three acknowledge, none may lie. Here three of four sign every block, one may lie, and each
+ * checks no signature: a majority acknowledges, none may lie. Here three of four sign every block, one may lie, and each
  * node verifies every transaction.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -42,7 +42,7 @@ const SECONDS = Number(process.argv[2] ?? 15);
 const NODES = Number(process.argv[3] ?? 4);
 const FIRST_PORT = Number(process.argv[4] ?? 20_000);
 const SENDERS = 64;
-/** Of the load with all senders, before anything is measured; etcd has the same. */
+/** Of each load, before it is measured: nodes run for months, and what they do all day is compiled by then. etcd has the same. */
 const WARM_ROUNDS = 2;
 const RECORDS = 64;
 const TAGS = 8;
@@ -93,6 +93,10 @@ async function closedLoop<T>(
   return { rate: latencies.length / ((performance.now() - begun) / 1000), latencies };
 }
 
+async function warm<T>(senders: readonly T[], work: (sender: T) => Promise<unknown>): Promise<void> {
+  for (let round = 0; round < WARM_ROUNDS; round += 1) await closedLoop(senders, work);
+}
+
 /** What is answered here is in a block. */
 async function load(
   senders: readonly Sender[],
@@ -119,21 +123,19 @@ async function compare(
     return;
   }
   const median = ({ latencies }: Measured): number => Number(quantile(latencies, 0.5));
-  for (const size of [3, 4, 5]) {
-    const cluster = await EtcdCluster.open(size);
-    try {
-      const put = (sender: { i: number; n: number }): Promise<void> =>
-        cluster.put(sender.i, utf8(`${sender.i}/${sender.n++}`), backend.random(bytes));
-      const sendersOf = (count: number) => Array.from({ length: count }, (_, i) => ({ i, n: 0 }));
-      for (let round = 0; round < WARM_ROUNDS; round += 1) await closedLoop(sendersOf(SENDERS), put);
-      for (const { outstanding, measured } of ours) {
-        const theirs = await closedLoop(sendersOf(outstanding), put);
-        const ratios = `ours: ${(measured.rate / theirs.rate).toFixed(2)} of its rate, ${(median(measured) / median(theirs)).toFixed(2)} times its p50`;
-        say(`etcd ${version}, ${size} members, ${outstanding} outstanding: ${told(theirs)}; ${ratios}`);
-      }
-    } finally {
-      await cluster.close();
+  const cluster = await EtcdCluster.open(NODES);
+  try {
+    const put = (sender: { i: number; n: number }): Promise<void> =>
+      cluster.put(sender.i, utf8(`${sender.i}/${sender.n++}`), backend.random(bytes));
+    const sendersOf = (count: number) => Array.from({ length: count }, (_, i) => ({ i, n: 0 }));
+    for (const { outstanding, measured } of ours) {
+      await warm(sendersOf(outstanding), put);
+      const theirs = await closedLoop(sendersOf(outstanding), put);
+      const ratios = `ours: ${(measured.rate / theirs.rate).toFixed(2)} of its rate, ${(median(measured) / median(theirs)).toFixed(2)} times its p50`;
+      say(`etcd ${version}, ${NODES} members, ${outstanding} outstanding: ${told(theirs)}; ${ratios}`);
     }
+  } finally {
+    await cluster.close();
   }
 }
 
@@ -220,12 +222,12 @@ try {
   const size = first.report().length;
   first.nonce -= 1;
   say(`transactions of ${size} bytes, ${plan.nodes.length} nodes`);
-  // Nodes run for months: what they do all day is compiled by then.
-  for (let round = 0; round < WARM_ROUNDS; round += 1) await closedLoop(patients, report);
-  const single = await load([first], report);
-  say(`1 outstanding:  ${single.text}`);
+  await warm(patients, report);
   const many = await load(patients, report);
   say(`${SENDERS} outstanding: ${many.text}`);
+  await warm([first], report);
+  const single = await load([first], report);
+  say(`1 outstanding:  ${single.text}`);
   const lanes = new Map(patients.map((patient) => [patient, { next: 0 }]));
   const anchors = await load(patients.slice(0, 16), (sender) =>
     anchor(sender, lanes.get(sender) ?? { next: 0 }),
@@ -241,8 +243,8 @@ try {
   say(`memory of a node, after the load: ${memory()}`);
   await endNodes(dataDir);
   await compare(size, [
-    { outstanding: 1, measured: single },
     { outstanding: SENDERS, measured: many },
+    { outstanding: 1, measured: single },
   ]);
 } finally {
   if (readState(dataDir) !== undefined) await endNodes(dataDir);
