@@ -5,10 +5,12 @@ import type { Mempool } from './mempool.ts';
 import { decodeBatch, encodeBatch, takeBatch } from './transaction-batch.ts';
 
 /**
- * What no block has taken after one to two of these goes to everybody: its proposer may be down, or keep it out. Well below
- * the timer of a round, which runs only where something is known to wait.
+ * When no block is made for one to two of these, what waits goes to everybody: the proposer may be down, or keep it out. Well
+ * below the timer of a round, which runs only where something is known to wait.
  */
 export const HANDOVER_PATIENCE_MS = 200;
+/** So does what more proposers than this were given: it waits for an earlier one of its sender, or the blocks are full. */
+export const HANDOVERS_MAX = 3;
 
 export interface HandoverInit {
   readonly self: Uint8Array;
@@ -26,6 +28,8 @@ export interface HandoverInit {
 interface Waiting {
   readonly hash: Uint8Array;
   readonly wire: Uint8Array;
+  /** How many proposers were given it. */
+  times: number;
 }
 
 /**
@@ -38,8 +42,8 @@ export class Handover {
   #own: Waiting[] = [];
   /** Hashes of what others handed to this node. */
   #taken: Uint8Array[] = [];
-  /** Of both, what was there when the timer was set. */
-  #old = { own: new Set<Waiting>(), taken: 0 };
+  /** A block was committed since the timer was set. */
+  #isMoving = false;
   /** The transactions of the block that is being decided. */
   #proposed: readonly Uint8Array[] = [];
   /** The newest height whose proposer was sent something. */
@@ -58,7 +62,7 @@ export class Handover {
 
   /** A transaction that has just entered the mempool here. */
   add(hash: Uint8Array, wire: Uint8Array): void {
-    this.#own.push({ hash, wire });
+    this.#own.push({ hash, wire, times: 0 });
     this.#watch();
     this.#send();
   }
@@ -75,8 +79,13 @@ export class Handover {
   }
 
   committed(): void {
+    const { mempool } = this.#init;
     this.#proposed = [];
-    this.#own = this.#own.filter(({ hash }) => this.#init.mempool.has(hash));
+    this.#isMoving = true;
+    this.#taken = this.#taken.filter((hash) => mempool.has(hash));
+    const left = this.#own.filter(({ hash }) => mempool.has(hash));
+    this.#own = left.filter(({ times }) => times <= HANDOVERS_MAX);
+    this.#spread(left.filter(({ times }) => times > HANDOVERS_MAX));
     this.#send();
   }
 
@@ -105,7 +114,9 @@ export class Handover {
     if (!link.reaches(open.proposer)) return this.#spread(this.#own.splice(0));
     // By identity: should the block have another copy of one, that is sent in vain.
     const proposed = new Set(this.#proposed.map((wire) => this.#init.hashOf(wire)));
-    const queue = this.#own.filter(({ hash }) => !proposed.has(hash)).map(({ wire }) => wire);
+    const due = this.#own.filter(({ hash }) => !proposed.has(hash));
+    for (const waiting of due) waiting.times += 1;
+    const queue = due.map(({ wire }) => wire);
     if (queue.length > 0) this.#height = open.height;
     while (queue.length > 0)
       link.send(open.proposer, encodeBatch({ transactions: takeBatch(queue), isEverywhere: false }));
@@ -118,18 +129,17 @@ export class Handover {
 
   #watch(): void {
     if (this.#cancel !== undefined || this.#own.length + this.#taken.length === 0) return;
-    this.#old = { own: new Set(this.#own), taken: this.#taken.length };
-    this.#cancel = this.#init.clock.setTimeout(() => this.#giveUp(), HANDOVER_PATIENCE_MS);
+    this.#isMoving = false;
+    this.#cancel = this.#init.clock.setTimeout(() => this.#look(), HANDOVER_PATIENCE_MS);
   }
 
-  /** What a block of others has outdated meanwhile would wait for this node's own turn, and be its reason to end rounds. */
-  #giveUp(): void {
+  #look(): void {
     const { mempool } = this.#init;
-    const { own, taken } = this.#old;
-    for (const hash of this.#taken.splice(0, taken)) mempool.recheck(hash);
-    const late = this.#own.filter((waiting) => own.has(waiting) && mempool.recheck(waiting.hash));
-    this.#own = this.#own.filter((waiting) => !own.has(waiting));
-    this.#spread(late);
+    if (!this.#isMoving && this.#init.openBlock()?.isNear !== false) {
+      // What a block of others has outdated would wait for this node's own turn, and be its reason to end rounds.
+      for (const hash of this.#taken.splice(0)) mempool.recheck(hash);
+      this.#spread(this.#own.splice(0).filter(({ hash }) => mempool.recheck(hash)));
+    }
     this.#cancel = undefined;
     this.#watch();
   }

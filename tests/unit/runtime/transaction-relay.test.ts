@@ -5,7 +5,7 @@ import { checkTransaction, hashTransaction, readPerson, TransactionDecoder } fro
 import { Mempool, TransactionRelay } from '#node/runtime';
 import { SubmissionLog } from '#storage';
 import type { OpenBlock } from '../../../node/runtime/consensus-ports.ts';
-import { HANDOVER_PATIENCE_MS } from '../../../node/runtime/handover.ts';
+import { HANDOVER_PATIENCE_MS, HANDOVERS_MAX } from '../../../node/runtime/handover.ts';
 import { decodeBatch } from '../../../node/runtime/transaction-batch.ts';
 import { backend, id32, person, standardConsortium } from '../ledger/consortium.ts';
 import type { Consortium } from '../ledger/consortium.ts';
@@ -145,6 +145,20 @@ describe('the way to the next proposer', () => {
     expect(from.gossiped.flatMap(wiresIn)).toEqual(wires);
     for (const bytes of from.gossiped) other.relay.receive(bytes);
     expect(other.mempool.size).toBe(2);
+  });
+
+  test('while blocks are made, however slowly, each proposer gets it in turn; when several left it out, all do', async () => {
+    const chain = standardConsortium();
+    const node = new Node(chain);
+    node.open = near(1, SECOND);
+    node.relay.submit(report(chain));
+    for (let height = 2; height <= HANDOVERS_MAX + 2; height++) {
+      expect([node.handed.length, node.gossiped.length]).toEqual([height - 1, 0]);
+      node.open = { height, proposer: THIRD, isNear: false };
+      await node.pass(3 * HANDOVER_PATIENCE_MS);
+      node.commit(chain, [], near(height, THIRD));
+    }
+    expect([node.handed.length, node.gossiped.length]).toEqual([HANDOVERS_MAX + 1, 1]);
   });
 
   test('all hear of it at once when the proposer is away or of an earlier release', () => {
