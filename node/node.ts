@@ -163,13 +163,14 @@ class RunningNode implements PhrNode {
   }
 
   async #begin(): Promise<void> {
-    const { application, network, joining, past, driver, relay, attachments, retention } = this.#parts;
-    const { recordLog, directoryLists, unfinished, copies, scrub, resharer, rules } = this.#parts;
+    const { application, network, joining, returning, past, driver, relay, attachments } = this.#parts;
+    const { retention, recordLog, directoryLists, unfinished, copies, scrub, resharer, rules } = this.#parts;
     await joining.run();
     if (this.#stopped) return;
     this.#followMembers();
     await driver.start();
     past.start();
+    returning.start({ onLeap: () => this.#followMembers(), onFailure: (cause) => this.#fail(cause) });
     relay.start();
     attachments.start();
     retention.start();
@@ -190,10 +191,11 @@ class RunningNode implements PhrNode {
     this.#stopped = true;
     const { files, network, driver, relay, attachments, retention, recordLog, unfinished } = this.#parts;
     const { copies, directoryLists, scrub, safekeeping, proxy, resharer, rules } = this.#parts;
-    const { joining, past, offers } = this.#parts;
+    const { joining, returning, past, offers } = this.#parts;
     this.#cancelStatus?.();
     joining.stop();
     await this.#work.catch(() => undefined);
+    await returning.stop();
     offers.stop();
     await past.stop();
     rules.stop();

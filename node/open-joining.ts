@@ -10,14 +10,15 @@ import {
   PAST_PROTOCOL,
   PAST_REQUEST_BYTES_MAX,
   PastBlocks,
+  Returning,
   STATE_ANSWER_BYTES_MAX,
   STATE_PROTOCOL,
   STATE_REQUEST_BYTES_MAX,
   StateOffers,
   WIRE_BYTES_MAX,
 } from '#node/runtime';
-import type { ConsensusDriver, LedgerApplication } from '#node/runtime';
-import type { LedgerStore } from '#storage';
+import type { LedgerApplication, RestingDriver, ServingGate } from '#node/runtime';
+import type { DiskSpace, LedgerStore } from '#storage';
 import type { Member } from './member.ts';
 import type { Roster } from './roster.ts';
 
@@ -33,13 +34,16 @@ interface Init {
   readonly store: LedgerStore;
   readonly network: Network;
   readonly roster: Roster;
-  readonly driver: () => ConsensusDriver;
+  readonly gate: ServingGate;
+  readonly disk: DiskSpace;
+  readonly driver: () => RestingDriver;
   /** Who goes through the chain, and waits for older blocks. */
   readonly walkers: () => readonly { wake(): void }[];
 }
 
 export interface JoiningParts {
   readonly joining: Joining;
+  readonly returning: Returning;
   readonly past: PastBlocks;
   readonly offers: StateOffers;
   readonly changes: ChangesAhead;
@@ -47,7 +51,7 @@ export interface JoiningParts {
 
 /** Lets members that lack the ledger, or the end of it, have it from this node, and makes what takes it from them. */
 export function openJoining(member: Member, init: Init): JoiningParts {
-  const { application, store, network, roster, walkers } = init;
+  const { application, store, network, roster, gate, disk, driver, walkers } = init;
   const onBlocks = (): void => walkers().forEach((one) => one.wake());
   const offers = new StateOffers({ application, clock: member.clock });
   serve(network, STATE_PROTOCOL, (request) => offers.answer(request), {
@@ -60,19 +64,42 @@ export function openJoining(member: Member, init: Init): JoiningParts {
   });
   const parts = { ...member, application, store, peers: () => network.connected() };
   const past = new PastBlocks({ ...parts, ask: asking(network, PAST_PROTOCOL, WIRE_BYTES_MAX), onBlocks });
+  const blocksFrom = (peer: Uint8Array, height: number) => past.blocksFrom(peer, height);
   const joining = new Joining({
     ...parts,
     needed: () => Math.min(roster.peers().length - 1, faultBound(roster.members().length) + 1),
     ask: asking(network, STATE_PROTOCOL, STATE_ANSWER_BYTES_MAX),
-    blocksFrom: (peer, height) => past.blocksFrom(peer, height),
+    blocksFrom,
   });
-  return { joining, past, offers, changes: openChanges(member, init) };
+  const returning = new Returning({
+    ...parts,
+    joining,
+    blocksFrom,
+    newest: () => newestOf(init),
+    requireDisk: (bytes) => disk.require(bytes),
+    resting: (work) =>
+      driver().rest(async () => {
+        gate.close();
+        await past.stop();
+        await work();
+        past.start();
+      }),
+  });
+  return { joining, returning, past, offers, changes: openChanges(member, init) };
 }
 
-function openChanges(
-  { clock, logger }: Member,
-  { application, store, network, roster, driver }: Init,
-): ChangesAhead {
+/** The height that the network has surely reached. */
+function newestOf({ driver, roster }: Init): number {
+  const heights = driver()
+    .status()
+    .lastSeen.map(({ height }) => height)
+    .toSorted((a, b) => b - a);
+  // One of so many is honest.
+  return heights[faultBound(roster.members().length)] ?? 0;
+}
+
+function openChanges({ clock, logger }: Member, init: Init): ChangesAhead {
+  const { application, store, network } = init;
   serve(network, CHANGES_PROTOCOL, (request) => answerChanges(store.stateRows, request), {
     requestBytesMax: CHANGES_REQUEST_BYTES_MAX,
     responseBytesMax: CHANGES_ANSWER_BYTES_MAX,
@@ -81,14 +108,7 @@ function openChanges(
     application,
     clock,
     logger,
-    newest: () => {
-      const heights = driver()
-        .status()
-        .lastSeen.map(({ height }) => height)
-        .toSorted((a, b) => b - a);
-      // One of so many is honest.
-      return heights[faultBound(roster.members().length)] ?? 0;
-    },
+    newest: () => newestOf(init),
     peers: () => network.connected(),
     ask: asking(network, CHANGES_PROTOCOL, CHANGES_ANSWER_BYTES_MAX, CHANGES_TIMEOUT_MS),
   });

@@ -15,6 +15,7 @@ import {
   errorCode,
   inSlices,
   LedgerApplication,
+  RestingDriver,
   ServingGate,
   TRANSACTIONS_TOPIC,
   UnfinishedBlocks,
@@ -91,8 +92,9 @@ export async function openParts(member: Member): Promise<Parts> {
   const network = await openNetwork(member, roster, blockstore, gate);
   const rules = openRules(member, { application, network, roster });
   const walkers = () => [retention, copies, lists.recordLog, lists.directoryLists];
+  const disk = new DiskSpace(dataDir);
   const later = { driver: () => driver, walkers };
-  const joining = openJoining(member, { application, store, network, roster, ...later });
+  const joining = openJoining(member, { application, store, network, roster, gate, disk, ...later });
   const driver = openDriver(member, {
     application: judgingInParts(application, joining.changes),
     network,
@@ -104,7 +106,6 @@ export async function openParts(member: Member): Promise<Parts> {
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
   const remove = (cid: CID): Promise<void> => blockstore.delete(cid);
   const unfinished = new UnfinishedBlocks({ store, links, clock, logger, isSettled, delete: remove });
-  const disk = new DiskSpace(dataDir);
   const signed = (records: RecordDag['records']) => noteSigned({ copies, retention }, records, clock);
   const replication = openReplication(member, { roster, blockstore, network, unfinished, disk, signed });
   const evidence = openEvidence(member, { application, store, network, driver });
@@ -229,10 +230,10 @@ function openNetwork(
 function openDriver(
   member: Member,
   parts: Pick<ConsensusPorts, 'application' | 'journal'> & Pick<Parts, 'network'>,
-): ConsensusDriver {
+): RestingDriver {
   const { backend, keys, chainId, clock, logger } = member;
   const { application, journal, network } = parts;
-  return createConsensusDriver({
+  const ports: ConsensusPorts = {
     application,
     journal,
     backend,
@@ -242,7 +243,8 @@ function openDriver(
     isNewKey: member.takeUnused(),
     transport: network.direct,
     logger,
-  });
+  };
+  return new RestingDriver(() => createConsensusDriver(ports));
 }
 
 function openReplication(

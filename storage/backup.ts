@@ -3,8 +3,10 @@ import { existsSync } from 'node:fs';
 import { chmod, link, mkdir, open, opendir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { pathToFileURL } from 'node:url';
 import { gatherChain } from './chain.ts';
 import { syncDirectory } from './durable-file.ts';
+import type { StoredBlock } from './ledger-store.ts';
 import { StorageError } from './storage-error.ts';
 
 const BLOCK_NAME = /^[0-9a-f]{64}$/;
@@ -42,6 +44,23 @@ export async function copyDatabase(from: string, to: string): Promise<void> {
     await syncFile(to);
   } catch (cause) {
     throw new StorageError('write-failed', { cause });
+  } finally {
+    database.close();
+  }
+}
+
+/** The highest block of a copy that `copyDatabase` made: read where it lies, whatever its size, and nothing is left beside it. */
+export function readLedgerHead(file: string): StoredBlock | undefined {
+  const address = pathToFileURL(file);
+  address.searchParams.set('immutable', '1');
+  const database = new DatabaseSync(address, { readOnly: true });
+  try {
+    const row = database.prepare('SELECT * FROM blocks ORDER BY height DESC LIMIT 1').get();
+    if (row === undefined) return undefined;
+    const { height, block, certificate } = row;
+    if (typeof height === 'number' && block instanceof Uint8Array && certificate instanceof Uint8Array)
+      return { height, block, certificate };
+    throw new StorageError('read-failed', { facts: { column: 'blob' } });
   } finally {
     database.close();
   }

@@ -41,6 +41,11 @@ export class ChainFile {
     this.#sync = new SharedSync(file);
   }
 
+  /** Where the next entry goes. */
+  get end(): number {
+    return this.#end;
+  }
+
   /** Gives where the entry is, durable after `synced` or `syncNow`. */
   append(entry: ChainEntry): number {
     const parts = [entry.block, entry.certificate, entry.changes];

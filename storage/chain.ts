@@ -9,7 +9,8 @@ import { StorageError } from './storage-error.ts';
 /**
  * The blocks of a ledger. They lie in a file beside its database, which has the positions of all but the newest; those of
  * earlier versions, and of a backup, lie in its tables `blocks` and `changes`. A position is written when its block is on the
- * disk, so a block that is not where its position says is damage, and never the trace of a crash.
+ * disk, so a block that is not where its position says is damage, and never the trace of a crash. Blocks that came from others
+ * without their changes lie in `blocks` as well: after a leap to one of them the file goes on with the next height.
  */
 export class Chain {
   readonly #database: DatabaseSync;
@@ -36,7 +37,10 @@ export class Chain {
       this.#file.close();
       throw damaged(from);
     }
-    this.#height = from + this.#newest.size - 1;
+    const reached = from + this.#newest.size - 1;
+    const hasLeapt = this.#height > reached;
+    if (hasLeapt) this.#newest = this.#file.follow(this.#file.end, this.#height + 1);
+    this.#height = hasLeapt ? this.#height + this.#newest.size : reached;
   }
 
   /** Of the newest block; 0 on an empty chain. */
@@ -65,7 +69,15 @@ export class Chain {
         };
   }
 
-  /** The blocks of the file after a height, from the oldest to the newest. */
+  /** The blocks of the file that were there before a leap, in order. */
+  *beforeLeap(): Generator<ChainEntry> {
+    const next = this.#prepare('SELECT * FROM positions WHERE height > ? AND height < ? ORDER BY height');
+    const end = this.#highestRow();
+    for (let row = next.get(0, end); row !== undefined; row = next.get(Number(row['height']), end))
+      yield this.#read(Number(row['height']), Number(row['position']));
+  }
+
+  /** The other blocks of the file after a height, from the oldest to the newest. */
   *inFile(after = 0): Generator<ChainEntry> {
     const { last } = this.#prepare('SELECT coalesce(max(height), 0) AS last FROM blocks').get() ?? {};
     for (let height = Math.max(after, Number(last)) + 1; height <= this.#height; height += 1) {
@@ -84,14 +96,17 @@ export class Chain {
     for (const entry of this.inFile(height)) if (entry.changes.length > 0) yield entry;
   }
 
-  /** Within a transaction of the caller: puts blocks from elsewhere. An empty chain begins with the highest of them. */
+  /** Within a transaction of the caller: puts those blocks from elsewhere that the file does not have. */
   put(blocks: Iterable<Omit<ChainEntry, 'changes'>>): void {
     const insert = this.#prepare('INSERT OR REPLACE INTO blocks VALUES (?, ?, ?)');
-    for (const { height, block, certificate } of blocks) insert.run(height, block, certificate);
+    for (const { height, block, certificate } of blocks) {
+      if (!this.#newest.has(height) && this.#positionOf(height) === undefined)
+        insert.run(height, block, certificate);
+    }
   }
 
-  /** The first of those are there for good. */
-  begun(): void {
+  /** Those are there for good, and the highest of them is the head. */
+  leapt(): void {
     this.#height = this.#highestRow();
   }
 
@@ -171,6 +186,8 @@ export function gatherChain(copy: DatabaseSync, from: string): void {
     copy.exec('PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN');
     const block = copy.prepare('INSERT INTO blocks VALUES (?, ?, ?)');
     const changes = copy.prepare('INSERT INTO changes VALUES (?, ?)');
+    // What they changed is in the state that was leapt to.
+    for (const entry of chain.beforeLeap()) block.run(entry.height, entry.block, entry.certificate);
     for (const entry of chain.inFile()) {
       block.run(entry.height, entry.block, entry.certificate);
       if (entry.changes.length > 0) changes.run(entry.height, entry.changes);

@@ -1,6 +1,14 @@
 /** #storage: everything that must survive a crash. One process per data directory (`lockDirectory`). */
 export { hasBlockFile } from './block-file.ts';
-export { copyBlocks, copyDatabase, countBlocks, damageOf, digestOf, dropErased } from './backup.ts';
+export {
+  copyBlocks,
+  copyDatabase,
+  countBlocks,
+  damageOf,
+  digestOf,
+  dropErased,
+  readLedgerHead,
+} from './backup.ts';
 export type { BlockCount, CopyOptions } from './backup.ts';
 export { syncDirectoryNow } from './durable-file.ts';
 export { holderOf, lockDirectory } from './directory-lock.ts';
@@ -10,7 +18,7 @@ export type { DurableBlockstore as BlockStore } from './durable-blockstore.ts';
 export { JOURNAL_RECORD_BYTES_MAX, openJournal } from './journal.ts';
 export type { Journal, JournalDisk } from './journal.ts';
 export { LEDGER_SCHEMA_VERSION } from './ledger-schema.ts';
-export { openLedgerStore, readLedgerHead } from './ledger-store.ts';
+export { openLedgerStore } from './ledger-store.ts';
 export type { LedgerCommit, LedgerStore, StoredBlock } from './ledger-store.ts';
 export { placement } from './placement.ts';
 export type { PrivateRow } from './row-log.ts';

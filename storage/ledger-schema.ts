@@ -7,7 +7,7 @@ export const PAGE_BYTES = 1024;
 const REPAGED_BYTES_MAX = 1024 ** 3;
 
 /** Version of the tables below, kept in `PRAGMA user_version`; a store of another version is refused, not guessed at. */
-export const LEDGER_SCHEMA_VERSION = 3;
+export const LEDGER_SCHEMA_VERSION = 4;
 
 /** What the first release made. New rows of `state` and `transactions` lie elsewhere; those that are here stay. */
 const FIRST_SCHEMA = `
@@ -30,10 +30,17 @@ const SECOND_SCHEMA = `
 `;
 
 /** Newer blocks, with what they change, lie in a file beside the database: each is written once there, and twice here. */
-const SCHEMA = `
+const THIRD_SCHEMA = `
   CREATE TABLE chain_file (name TEXT NOT NULL) STRICT;
   CREATE TABLE positions (height INTEGER PRIMARY KEY, position INTEGER NOT NULL) STRICT;
 `;
+
+/** Rows of a state as they are at one height. */
+export const stateTable = (name: string): string =>
+  `CREATE TABLE ${name} (key BLOB PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;`;
+
+/** A state of others gathers in `coming`; once it has taken the place of `state`, `base` has its height. */
+const SCHEMA = `${stateTable('coming')} CREATE TABLE base (height INTEGER NOT NULL) STRICT;`;
 
 /** The first release had pages of 4096 bytes. All or nothing after any crash, and again at the next start when it did not go. */
 export function repage(database: DatabaseSync): void {
@@ -56,6 +63,6 @@ export function migrate(database: DatabaseSync): void {
   if (version < 0 || version > LEDGER_SCHEMA_VERSION)
     throw new StorageError('schema-unknown', { facts: { version, known: LEDGER_SCHEMA_VERSION } });
   // One transaction, the version with it: a crash leaves either no tables or all.
-  const tables = [FIRST_SCHEMA, SECOND_SCHEMA, SCHEMA].slice(version).join('');
+  const tables = [FIRST_SCHEMA, SECOND_SCHEMA, THIRD_SCHEMA, SCHEMA].slice(version).join('');
   database.exec(`BEGIN IMMEDIATE; ${tables} PRAGMA user_version = ${LEDGER_SCHEMA_VERSION}; COMMIT;`);
 }

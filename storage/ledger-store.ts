@@ -2,10 +2,10 @@ import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { SQLOutputValue, StatementSync } from 'node:sqlite';
-import { pathToFileURL } from 'node:url';
 import { Chain } from './chain.ts';
 import type { ChainEntry } from './chain-file.ts';
 import { Checkpoints } from './checkpoints.ts';
+import { ComingState } from './coming-state.ts';
 import { migrate, PAGE_BYTES, repage } from './ledger-schema.ts';
 import { PrivateRows } from './private-rows.ts';
 import { decodeRows, encodeRows } from './row-log.ts';
@@ -49,13 +49,17 @@ export interface LedgerStore {
   commit(commit: LedgerCommit): void;
   blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
   /**
-   * Puts blocks of others below the head, on the disk with the next `write`. An empty chain begins with the highest of them, at
-   * once: `putState` has brought the state after it.
+   * Puts blocks of others, up to the head, on the disk with the next `write`.
    * @throws StorageError `height-out-of-order` for one above the head; `write-failed`
    */
-  putBlocks(blocks: readonly StoredBlock[]): void;
-  /** While the chain is empty: puts rows, sorted by key, in the place of those between two keys. On the disk with the next `write`. */
-  putState(from: Uint8Array, to: Uint8Array | undefined, rows: Iterable<StateRow>): void;
+  putBlocks(blocks: readonly Omit<LedgerCommit, 'changes'>[]): void;
+  readonly coming: ComingState;
+  /**
+   * Goes on from a later block of others, with the state that has come as that after it. Blocks and rows that are here stay.
+   * All or nothing after any crash, with the older blocks and the rows that are given. Pages that were open are closed.
+   * @throws StorageError `height-out-of-order` unless it is above the head; `write-failed`
+   */
+  leap(head: StoredBlock, older: readonly StoredBlock[], rows: readonly PrivateRow[]): void;
   findTransaction(hash: Uint8Array): { height: number; index: number } | undefined;
   readonly stateRows: StateRows;
   /** The state in pages, made from its rows and kept beside them: opened when first asked for, closed with the store. */
@@ -105,6 +109,7 @@ export interface LedgerStoreInit {
 
 class SqliteLedgerStore implements LedgerStore {
   readonly stateRows: StateRows;
+  readonly coming: ComingState;
   readonly #directory: string;
   readonly #database: DatabaseSync;
   readonly #chain: Chain;
@@ -120,6 +125,7 @@ class SqliteLedgerStore implements LedgerStore {
     this.#database = database;
     this.#chain = new Chain(database, file);
     this.stateRows = new StateRows(database, this.#chain);
+    this.coming = new ComingState(database, this.#directory, (change) => this.#unsynced(change));
     this.#rows = new PrivateRows(database, init.rowLogBytesMax);
     // Written once for all who wait for the same sync. `close` has written everything.
     this.#log = new SharedSync(`${file}-wal`, () => {
@@ -160,20 +166,26 @@ class SqliteLedgerStore implements LedgerStore {
     return entry && { block: entry.block, certificate: entry.certificate };
   }
 
-  putBlocks(blocks: readonly StoredBlock[]): void {
-    this.#assertOpen();
-    const { height } = this.#chain;
-    const above = blocks.find((block) => height > 0 && block.height >= height);
+  putBlocks(blocks: readonly Omit<LedgerCommit, 'changes'>[]): void {
+    const above = blocks.find((block) => block.height > this.#chain.height);
     if (above) throw new StorageError('height-out-of-order', { facts: { height: above.height } });
     // What is below the head can be had again.
-    if (height > 0) return this.#unsynced(() => this.#chain.put(blocks));
-    this.#write(() => this.#chain.put(blocks));
-    this.#chain.begun();
+    this.#unsynced(() => this.#chain.put(blocks));
+    for (const { height, transactions = [] } of blocks) this.writeSoon(placesOf(height, transactions));
   }
 
-  putState(from: Uint8Array, to: Uint8Array | undefined, rows: Iterable<StateRow>): void {
-    if (this.#chain.height > 0) throw new Error('the chain has begun');
-    this.#unsynced(() => this.stateRows.replace(from, to, rows));
+  leap(head: StoredBlock, older: readonly StoredBlock[], rows: readonly PrivateRow[]): void {
+    const { height } = head;
+    if (height <= this.#chain.height) throw new StorageError('height-out-of-order', { facts: { height } });
+    this.#write(() => {
+      this.#rows.write([...rows]);
+      this.#chain.put([...older, head]);
+      this.coming.takeRows(height);
+    });
+    this.#chain.leapt();
+    this.#pages?.close();
+    this.#pages = undefined;
+    this.coming.takePages();
   }
 
   findTransaction(hash: Uint8Array): { height: number; index: number } | undefined {
@@ -264,6 +276,7 @@ class SqliteLedgerStore implements LedgerStore {
     this.#chain.close();
     this.#checkpoints.close();
     this.#pages?.close();
+    this.coming.close();
     this.#database.close();
   }
 
@@ -367,30 +380,6 @@ export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): 
     database.close();
     throw error instanceof StorageError ? error : new StorageError('read-failed', { cause: error });
   }
-}
-
-/** The highest block of a copy that `copyDatabase` made: read where it lies, whatever its size, and nothing is left beside it. */
-export function readLedgerHead(file: string): StoredBlock | undefined {
-  const address = pathToFileURL(file);
-  address.searchParams.set('immutable', '1');
-  const database = new DatabaseSync(address, { readOnly: true });
-  try {
-    const row = database.prepare('SELECT * FROM blocks ORDER BY height DESC LIMIT 1').get();
-    return row === undefined
-      ? undefined
-      : {
-          height: integer(row['height']),
-          block: blob(row['block']),
-          certificate: blob(row['certificate']),
-        };
-  } finally {
-    database.close();
-  }
-}
-
-function blob(value: SQLOutputValue | undefined): Uint8Array {
-  if (value instanceof Uint8Array) return value;
-  throw new StorageError('read-failed', { facts: { column: 'blob' } });
 }
 
 function integer(value: SQLOutputValue | undefined): number {

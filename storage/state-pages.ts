@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
 import { StorageError } from './storage-error.ts';
 
-const FILE = 'state.pages';
+export const PAGES_FILE = 'state.pages';
 const FORMAT = 1;
 /** A page takes whole slots. The first two hold a head each, written in turn. */
 const SLOT_BYTES = 4096;
@@ -251,8 +251,8 @@ export class StatePages {
 }
 
 /** Opens the pages in a directory that is there. */
-export function openStatePages(directory: string): StatePages {
-  const path = join(directory, FILE);
+export function openStatePages(directory: string, name = PAGES_FILE): StatePages {
+  const path = join(directory, name);
   const file = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600);
   try {
     return new StatePages(file);

@@ -19,13 +19,15 @@ export class StateRows {
   }
 
   /**
-   * Up to this height a store has the state itself and no changes: one of the first release, and one whose chain began with a block
+   * Up to this height a store has the state itself and no changes: one of the first release, and one that took the state
    * of others. 0 for every other store.
    */
   get baseHeight(): number {
     const row = this.#database
       .prepare(
-        `SELECT coalesce((SELECT min(height) - 1 FROM changes), (SELECT max(height) FROM blocks), 0) AS height
+        `SELECT coalesce(
+           (SELECT height FROM base), (SELECT min(height) - 1 FROM changes), (SELECT max(height) FROM blocks), 0
+         ) AS height
          WHERE EXISTS (SELECT 1 FROM state)`,
       )
       .get();
@@ -36,23 +38,6 @@ export class StateRows {
   *base(after: Uint8Array): Generator<StateRow> {
     const rows = this.#database.prepare('SELECT key, value FROM state WHERE key > ? ORDER BY key');
     for (const row of rows.iterate(after)) yield [row['key'] as Uint8Array, row['value'] as Uint8Array];
-  }
-
-  /** The rows of that state from a key on, up to another one if it is given. */
-  between(from: Uint8Array, to: Uint8Array | undefined): StateRow[] {
-    const rows = this.#database
-      .prepare(`SELECT key, value FROM state WHERE key >= ? ${to ? 'AND key < ?' : ''} ORDER BY key`)
-      .all(from, ...(to ? [to] : []));
-    return rows.map((row) => [row['key'] as Uint8Array, row['value'] as Uint8Array]);
-  }
-
-  /** Within a transaction of the caller: puts rows in the place of those that `between` gives. */
-  replace(from: Uint8Array, to: Uint8Array | undefined, rows: Iterable<StateRow>): void {
-    this.#database
-      .prepare(`DELETE FROM state WHERE key >= ? ${to ? 'AND key < ?' : ''}`)
-      .run(from, ...(to ? [to] : []));
-    const insert = this.#database.prepare('INSERT INTO state VALUES (?, ?)');
-    for (const [key, value] of rows) insert.run(key, value);
   }
 
   /**

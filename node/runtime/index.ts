@@ -31,6 +31,8 @@ export { blockIn, withBlocks } from './newest-blocks.ts';
 export type { ChainReaderStore } from './newest-blocks.ts';
 export { answerPast, PAST_PROTOCOL, PAST_REQUEST_BYTES_MAX, PastBlocks, readPast } from './past-blocks.ts';
 export { RecordLog } from './record-log.ts';
+export { RestingDriver } from './resting-driver.ts';
+export { Returning } from './returning.ts';
 export { TagIndex } from './tag-index.ts';
 export type { RulesGate } from './rules-gate.ts';
 export { retentionsOf } from './retention-rules.ts';

@@ -1,10 +1,8 @@
 import { compareBytes, decode, encode, equalBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
-import { asArray, asBytes, BLOCK_BYTES_MAX, bodyMatchesHeader, CERTIFICATE_BYTES_MAX } from '#consensus';
-import { ConsensusError, decodeBlock, decodeHeader, encodeHeader } from '#consensus';
-import { piecesOf, restoreState, verifyHead } from '#consensus/ledger';
-import type { Genesis, Piece, StateChange } from '#consensus/ledger';
-import { changesFrom } from '#node/client';
+import { bodyMatchesHeader, ConsensusError, decodeBlock, decodeHeader, encodeHeader } from '#consensus';
+import { restoreState, rulesAt } from '#consensus/ledger';
+import type { Genesis, LedgerState, Piece, StateChange } from '#consensus/ledger';
 import type { LedgerStore, StoredBlock } from '#storage';
 import { rowsFrom } from './changes-ahead.ts';
 import { breathe } from './clock.ts';
@@ -12,8 +10,12 @@ import type { Clock } from './clock.ts';
 import type { LedgerApplication } from './ledger-application.ts';
 import { errorCode } from './logger.ts';
 import type { Logger } from './logger.ts';
-import { pastRow } from './past-blocks.ts';
-import { PIECES_MAX, STATE_ANSWER_BYTES_MAX } from './state-offers.ts';
+import { verifyOffer } from './offered-state.ts';
+import type { Offer } from './offered-state.ts';
+import { leapRow } from './past-blocks.ts';
+import { setChanges } from './set-changes.ts';
+import { StateKeeper } from './state-keeper.ts';
+import { STATE_ANSWER_BYTES_MAX } from './state-offers.ts';
 
 /** Members that do not answer in this time are not waited for: then the ledger comes block by block. */
 const LOOK_MS = 5_000;
@@ -22,20 +24,15 @@ const LOOK_STEP_MS = 50;
 const ROUNDS_MAX = 5;
 /** So the next pieces are on their way while one is checked. */
 const PIECES_AT_ONCE = 4;
-
-interface Offer {
-  readonly by: Uint8Array;
-  readonly head: StoredBlock;
-  /** The last headers of former validators: their blocks prove the next ones to whoever asks this node. */
-  readonly ends: readonly Uint8Array[];
-  readonly pieces: readonly Piece[];
-}
+/** A member that gives its pieces more slowly than this, after the first minute, holds nobody up: a line of 1 Mbit/s is quicker. */
+const PIECE_MS_MAX = 2_000;
+const PATIENCE_MS = 60_000;
 
 export interface JoiningInit {
   readonly backend: Backend;
   readonly genesis: Genesis;
-  readonly application: Pick<LedgerApplication, 'height' | 'begin'>;
-  readonly store: Pick<LedgerStore, 'putState' | 'putBlocks' | 'write' | 'stateRows'>;
+  readonly application: Pick<LedgerApplication, 'height' | 'changes' | 'rules' | 'leapt'>;
+  readonly store: LedgerStore;
   readonly clock: Clock;
   readonly logger: Logger;
   /** How many members have to say that there is nothing to take: one of them is honest. */
@@ -49,8 +46,9 @@ export interface JoiningInit {
 }
 
 /**
- * How a node without a ledger begins: with the state after a newest block that a quorum has certified, taken in pieces that the
- * root in its header proves. It can vote at once; the blocks before come afterwards (`PastBlocks`).
+ * How a node without a ledger begins, and one that was away for long goes on (`Returning`): with the state after a newest block
+ * that a quorum has certified, taken in pieces that the root in its header proves. It can vote at once; the blocks before come
+ * afterwards (`PastBlocks`). Until that state is whole, the ledger that is here is not touched.
  */
 export class Joining {
   readonly #init: JoiningInit;
@@ -61,7 +59,7 @@ export class Joining {
     this.#init = init;
   }
 
-  /** Pieces of the state that are here, while they come. */
+  /** While a state comes. Each piece counts twice: when it is here, and when it is in pages. */
   get progress(): { readonly part: 'state'; readonly done: number; readonly all: number } | undefined {
     return this.#progress;
   }
@@ -72,29 +70,41 @@ export class Joining {
 
   /** Returns when the chain has begun, or when there is nobody to begin it with: then it begins with its first block. */
   async run(): Promise<void> {
-    const { application, logger } = this.#init;
-    for (let i = 0; i < ROUNDS_MAX && application.height === 0; i += 1) {
+    for (let i = 0; i < ROUNDS_MAX && this.#init.application.height === 0; i += 1) {
       // Offers are not kept for long: after a failure that came late there are others, and what is here already stays.
-      const offers = await this.#look();
+      const offers = await this.look();
       if (offers.length === 0) return;
-      for (const offer of offers.toSorted((a, b) => b.head.height - a.head.height)) {
-        const facts = { peer: toHex(offer.by), height: offer.head.height };
-        logger.debug({ ...facts, pieces: offer.pieces.length }, 'state-coming');
-        try {
-          await this.#take(offer);
-          return logger.info(facts, 'state-taken');
-        } catch (error) {
-          if (application.height > 0 || this.#stopping.signal.aborted) throw error;
-          logger.warn({ ...facts, code: errorCode(error) }, 'state-not-taken');
-        } finally {
-          this.#progress = undefined;
-        }
-      }
+      for (const offer of offers) if (await this.take(offer)) return;
     }
   }
 
-  /** Asks whoever comes into reach until enough have answered. */
-  async #look(): Promise<Offer[]> {
+  /**
+   * Leaps to the offered state, while nothing else commits. False when it did not come, and the ledger is as it was.
+   * @throws StorageError, StartRefused when the leap itself failed: the node is to start anew
+   */
+  async take(offer: Offer): Promise<boolean> {
+    const { application, store, logger } = this.#init;
+    const { head } = offer;
+    if (head.height <= application.height || this.#stopping.signal.aborted) return false;
+    const facts = { peer: toHex(offer.by), height: head.height };
+    logger.debug({ ...facts, pieces: offer.pieces.length }, 'state-coming');
+    let ends: StoredBlock[];
+    try {
+      ends = await this.#gather(offer);
+    } catch (error) {
+      logger.warn({ ...facts, code: errorCode(error) }, 'state-not-taken');
+      return false;
+    } finally {
+      this.#progress = undefined;
+    }
+    store.leap(head, ends, [leapRow(store, application.height, head.height)]);
+    application.leapt();
+    logger.info(facts, 'state-taken');
+    return true;
+  }
+
+  /** Asks whoever comes into reach until enough have answered. The newest offer is the first. */
+  async look(): Promise<Offer[]> {
     const { clock, needed, peers } = this.#init;
     const endMs = clock.now() + LOOK_MS;
     const asked = new Set<string>();
@@ -111,77 +121,107 @@ export class Joining {
       }
       await new Promise<void>((resolve) => void clock.setTimeout(resolve, LOOK_STEP_MS));
     }
-    return offers;
+    return offers.toSorted((a, b) => b.head.height - a.head.height);
   }
 
   async #offerOf(by: Uint8Array): Promise<Offer | undefined> {
-    const { ask, backend, genesis, logger } = this.#init;
+    const { application, ask, backend, genesis, logger } = this.#init;
     try {
-      const answer = decode(await ask(by, encode([])), STATE_ANSWER_BYTES_MAX);
-      if (answer === null) return undefined;
-      const [first, second, third, nodes] = asArray(answer, 4, 4, 'state offer');
-      const block = asBytes(first, 1, BLOCK_BYTES_MAX, 'block');
-      const certificate = asBytes(second, 1, CERTIFICATE_BYTES_MAX, 'certificate');
-      const changes = changesFrom(third);
-      const decoded = decodeBlock(block);
-      const { height, stateRoot } = verifyHead(
-        backend,
-        genesis,
-        encodeHeader(decoded.header),
-        certificate,
-        changes,
-      );
-      if (!bodyMatchesHeader(decoded)) throw new ConsensusError('malformed', 'body');
-      return {
-        by,
-        head: { height, block, certificate },
-        ends: changes.map(({ header }) => header),
-        pieces: piecesOf(nodes, stateRoot, PIECES_MAX),
-      };
+      const answer = await ask(by, encode([]));
+      return verifyOffer({ backend, genesis, changes: application.changes() }, by, answer);
     } catch (error) {
       logger.debug({ peer: toHex(by), code: errorCode(error) }, 'state-not-offered');
       return undefined;
     }
   }
 
-  async #take({ by, head, ends, pieces }: Offer): Promise<void> {
-    const { application, store, blocksFrom } = this.#init;
-    const progress = { part: 'state' as const, done: 0, all: pieces.length };
+  /** Brings and checks all that a start from the offered block needs. Gives the last blocks of former validators. */
+  async #gather(offer: Offer): Promise<StoredBlock[]> {
+    const { application, store } = this.#init;
+    const { head, pieces } = offer;
+    const progress = { part: 'state' as const, done: 0, all: 2 * pieces.length };
     this.#progress = progress;
-    const open = pieces.entries();
-    const worker = async (): Promise<void> => {
-      for (const [number, piece] of open) {
-        this.#stopping.signal.throwIfAborted();
-        await this.#bring(by, [head.height, number], piece, pieces[number + 1]?.from);
-        progress.done += 1;
-      }
+    const ends = await this.#endsOf(offer);
+    const rows = await this.#bringAll(offer, () => (progress.done += 1));
+    const state = await this.#inPages(head.height, (stored) => {
+      progress.done = pieces.length + Math.floor((pieces.length * stored) / rows);
+    });
+    if (!equalBytes(state.root, offer.root)) throw new ConsensusError('malformed', 'state');
+    const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
+    const blockAt = (height: number): ReturnType<LedgerStore['blockAt']> => {
+      const found = [...ends, head].find((block) => block.height === height) ?? store.blockAt(height);
+      if (found === undefined) throw new ConsensusError('malformed', 'a change is left out');
+      return found;
     };
-    await Promise.all(Array.from({ length: PIECES_AT_ONCE }, worker));
-    const proofs: StoredBlock[] = [];
-    for (const end of ends) {
-      const { height } = decodeHeader(end);
-      const [found] = height < head.height ? await blocksFrom(by, height) : [];
-      const decoded = found && decodeBlock(found.block);
-      if (found === undefined || decoded === undefined) continue;
-      if (!equalBytes(encodeHeader(decoded.header), end) || !bodyMatchesHeader(decoded))
-        throw new ConsensusError('malformed', 'block of a change');
-      proofs.push(found);
-    }
-    store.write([pastRow({ done: 0, all: head.height })]);
-    store.putBlocks([...proofs, head]);
-    await application.begin();
+    setChanges({ blockAt }, get, head.height);
+    // What blocks of unknown rules mean for the records on this disk, this program can not say.
+    if (application.height > 0 && rulesAt(get, head.height) > application.rules.known)
+      throw new ConsensusError('version-unknown', 'rules');
+    return ends;
   }
 
-  /** What an attempt before has brought is not asked for again. */
+  /** Their blocks prove the next validators to whoever asks this node. */
+  async #endsOf({ by, head, history }: Offer): Promise<StoredBlock[]> {
+    const { store, blocksFrom } = this.#init;
+    const ends: StoredBlock[] = [];
+    for (const { header, certificate } of history.changes) {
+      const { height } = decodeHeader(header);
+      if (height >= head.height || store.blockAt(height) !== undefined) continue;
+      const [{ block } = { block: new Uint8Array(0) }] = await blocksFrom(by, height);
+      const decoded = decodeBlock(block);
+      if (!equalBytes(encodeHeader(decoded.header), header) || !bodyMatchesHeader(decoded))
+        throw new ConsensusError('malformed', 'block of a change');
+      ends.push({ height, block, certificate });
+    }
+    return ends;
+  }
+
+  /** Gives the number of rows. Nothing is on its way any more when this ends: a late piece would spoil the next attempt. */
+  async #bringAll({ by, head, pieces }: Offer, onPiece: () => number): Promise<number> {
+    const { clock } = this.#init;
+    const beganMs = clock.now();
+    const failed = new AbortController();
+    const signal = AbortSignal.any([failed.signal, this.#stopping.signal]);
+    const open = pieces.entries();
+    let rows = 0;
+    const worker = async (): Promise<void> => {
+      for (const [number, piece] of open) {
+        signal.throwIfAborted();
+        const brought = await this.#bring(by, [head.height, number], piece, pieces[number + 1]?.from);
+        rows += brought;
+        if (clock.now() > beganMs + PATIENCE_MS + onPiece() * PIECE_MS_MAX)
+          throw new DOMException('pieces', 'TimeoutError');
+        await breathe(clock);
+      }
+    };
+    const workers = Array.from({ length: PIECES_AT_ONCE }, worker);
+    await Promise.all(workers.map((one) => one.catch((error: unknown) => failed.abort(error))));
+    signal.throwIfAborted();
+    return rows;
+  }
+
+  async #inPages(height: number, onRows: (stored: number) => void): Promise<LedgerState> {
+    const { store, clock } = this.#init;
+    const keeper = new StateKeeper({ store, pages: store.coming.newPages() });
+    let stored = 0;
+    for (const rows of keeper.storeRows(store.coming.rows(), height)) {
+      onRows((stored += rows));
+      await breathe(clock);
+      this.#stopping.signal.throwIfAborted();
+    }
+    return keeper.stored;
+  }
+
+  /** What an attempt before has brought is not asked for again. Gives the number of its rows. */
   async #bring(
     by: Uint8Array,
     request: readonly number[],
     { root, from }: Piece,
     to: Uint8Array | undefined,
-  ): Promise<void> {
-    const { store, ask, clock } = this.#init;
-    const there = store.stateRows.between(from, to);
-    if (there.length > 0 && equalBytes(rootOf(there as StateChange[]), root)) return;
+  ): Promise<number> {
+    const { store, ask } = this.#init;
+    const there = store.coming.between(from, to);
+    if (there.length > 0 && equalBytes(rootOf(there as StateChange[]), root)) return there.length;
     const rows = rowsFrom(decode(await ask(by, encode(request)), STATE_ANSWER_BYTES_MAX));
     const [first, last] = [rows[0]?.[0], rows.at(-1)?.[0]];
     const isWithin =
@@ -190,8 +230,8 @@ export class Joining {
       compareBytes(first, from) >= 0 &&
       (to === undefined || compareBytes(last, to) < 0);
     if (!isWithin || !equalBytes(rootOf(rows), root)) throw new ConsensusError('malformed', 'state piece');
-    store.putState(from, to, rows);
-    await breathe(clock);
+    store.coming.replace(from, to, rows);
+    return rows.length;
   }
 }
 

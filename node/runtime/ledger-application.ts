@@ -104,7 +104,7 @@ export class LedgerApplication {
   readonly #listeners = new Set<(committed: CommittedBlock) => void>();
   readonly #get = (key: Uint8Array): Uint8Array | undefined => readsOf(this.#state)(key);
   #changes: { number: number; promised: boolean; list: readonly SetChange[] } | undefined;
-  readonly #keeper: StateKeeper;
+  #keeper: StateKeeper;
   #state: LedgerState;
   #header: Header | undefined;
   #certificate: CommitCertificate | null = null;
@@ -134,11 +134,14 @@ export class LedgerApplication {
     });
   }
 
-  /** Goes on from the block of others with which the store of an empty chain has begun. @throws as the constructor */
-  async begin(): Promise<void> {
-    for (const _step of this.#keeper.storeBase()) await new Promise((resolve) => void setImmediate(resolve));
+  /** Goes on from the block of others to which the store has leapt. @throws as the constructor */
+  leapt(): void {
+    this.#keeper = new StateKeeper(this.#init);
     this.#state = this.#restored();
     this.#checkRestored();
+    this.#overlays.clear();
+    this.mempool.recheckAll();
+    this.evidence.settle();
   }
 
   /** `decodeTransaction`, remembering the newest: what a block holds may have come by itself before. */

@@ -196,6 +196,11 @@ export class Mempool {
     return entry !== undefined && this.#judge(key, entry);
   }
 
+  /** After blocks that this node has not seen: anybody's nonce may have moved. */
+  recheckAll(): void {
+    for (const [key, entry] of this.#entries) this.#judge(key, entry);
+  }
+
   #judge(key: string, entry: Entry): boolean {
     const verdict = this.#ledger.check(entry.decoded);
     this.#mark(entry, verdict.ok);

@@ -2,7 +2,8 @@ import { concatBytes, decode, encode, equalBytes, toHex, uint64, utf8 } from '#c
 import type { Backend } from '#crypto';
 import { asInteger, bodyMatchesHeader, ConsensusError, decodeBlock, encodeHeader } from '#consensus';
 import { hashHeader, HEIGHT_MAX } from '#consensus';
-import { ValidatorHistory } from '#consensus/ledger';
+import type { Block } from '#consensus';
+import { hashTransaction, ValidatorHistory } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
 import type { LedgerStore, PrivateRow, StoredBlock } from '#storage';
 import { inSlices } from './clock.ts';
@@ -16,7 +17,7 @@ import type { Logger } from './logger.ts';
 export const PAST_PROTOCOL = '/phr/past/1.0.0';
 export const PAST_REQUEST_BYTES_MAX = 16;
 
-/** While blocks are missing: up to which height none is, and the height with which the chain began. */
+/** While blocks are missing: up to which height none is, and the height that the chain has leapt to. */
 const ROOM = 'past-blocks';
 const KEY = utf8('progress');
 const RETRY_MS = 5_000;
@@ -26,14 +27,13 @@ interface Progress {
   readonly all: number;
 }
 
-/** The row by which a chain that begins with this block knows that those before are missing. */
-export const pastRow = ({ done, all }: Progress): PrivateRow => [
-  ROOM,
-  KEY,
-  concatBytes(uint64(done), uint64(all)),
-];
+/** The row by which a chain knows that blocks are missing once it has leapt from its head to a height. */
+export const leapRow = (store: Pick<LedgerStore, 'get'>, from: number, to: number): PrivateRow =>
+  pastRow({ done: readPast(store)?.done ?? from, all: to });
 
-/** Of the blocks before the one with which a chain began, how many are there; undefined when it is whole. */
+const pastRow = ({ done, all }: Progress): PrivateRow => [ROOM, KEY, concatBytes(uint64(done), uint64(all))];
+
+/** Of the blocks before the one that a chain has leapt to, how many are there; undefined when it is whole. */
 export function readPast(store: Pick<LedgerStore, 'get'>): Progress | undefined {
   const row = store.get(ROOM, KEY);
   if (row === undefined) return undefined;
@@ -72,7 +72,7 @@ export interface PastBlocksInit {
 }
 
 /**
- * Brings the blocks before the one with which this node's chain began, from the first on: who goes through the chain waits for
+ * Brings the blocks that this node's chain has leapt over, from the first on: who goes through the chain waits for
  * them. A quorum of the validators of its height has certified each.
  */
 export class PastBlocks {
@@ -87,7 +87,7 @@ export class PastBlocks {
     this.#init = init;
   }
 
-  /** Of the blocks before the one with which the chain began, how many are here; undefined when all are. */
+  /** Of the blocks before the one that the chain has leapt to, how many are here; undefined when all are. */
   get progress(): (Progress & { readonly part: 'blocks' }) | undefined {
     const past = readPast(this.#init.store);
     return past && { part: 'blocks', ...past };
@@ -98,8 +98,14 @@ export class PastBlocks {
     return this.#isWhole;
   }
 
-  start(delayMs = 0): void {
+  /** Also after `stop`. */
+  start(): void {
+    this.#isStopped = false;
     this.#isWhole = this.progress === undefined;
+    this.#schedule(0);
+  }
+
+  #schedule(delayMs: number): void {
     if (this.#isStopped || this.#isWhole) return;
     this.#cancel = this.#init.clock.setTimeout(() => void (this.#work = this.#run()), delayMs);
   }
@@ -125,7 +131,7 @@ export class PastBlocks {
     while (!this.#isStopped && this.progress !== undefined) {
       const near = peers();
       const peer = near[this.#turn % near.length];
-      if (peer === undefined || failures >= near.length) return this.start(RETRY_MS);
+      if (peer === undefined || failures >= near.length) return this.#schedule(RETRY_MS);
       try {
         await this.#next(peer, history);
         failures = 0;
@@ -142,20 +148,34 @@ export class PastBlocks {
     const { store, clock, logger, onBlocks } = this.#init;
     const { done, all } = this.progress ?? { done: 0, all: 0 };
     const step = inSlices(clock);
-    const blocks: StoredBlock[] = [];
-    for (const block of await this.blocksFrom(peer, done + 1)) {
-      if (block.height >= all) break;
+    const blocks: (StoredBlock & { transactions: Uint8Array[] })[] = [];
+    const here = this.#here(done + 1, all);
+    for (const block of here.length > 0 ? here : await this.blocksFrom(peer, done + 1)) {
+      if (block.height > all) break;
       await step();
-      checkPast(block, history, blocks.at(-1) ?? this.#at(done));
-      blocks.push(block);
+      const { transactions } = checkPast(block, history, blocks.at(-1) ?? this.#at(done));
+      blocks.push({ ...block, transactions: transactions.map((wire) => hashTransaction(wire)) });
     }
     if (this.#isStopped) return;
     const through = done + blocks.length;
     store.putBlocks(blocks);
-    this.#isWhole = through >= all - 1;
+    this.#isWhole = through >= all;
     store.writeSoon([this.#isWhole ? [ROOM, KEY, null] : pastRow({ done: through, all })]);
     if (this.#isWhole) logger.info({ blocks: through }, 'past-taken');
     onBlocks();
+  }
+
+  /** Those that were leapt to, or came between two leaps, are not asked for. */
+  #here(from: number, to: number): StoredBlock[] {
+    const blocks: StoredBlock[] = [];
+    let bytes = 0;
+    for (let at = from; at <= to && blocks.length < RANGE_BLOCKS_MAX && bytes < RANGE_BYTES_MAX; at += 1) {
+      const block = this.#at(at);
+      if (block === undefined) break;
+      blocks.push(block);
+      bytes += block.block.length;
+    }
+    return blocks;
   }
 
   #at(height: number): StoredBlock | undefined {
@@ -169,11 +189,12 @@ function checkPast(
   { height, block, certificate }: StoredBlock,
   history: ValidatorHistory,
   before: StoredBlock | undefined,
-): void {
+): Block {
   const decoded = decodeBlock(block);
   const { header } = decoded;
   history.verifyHead(encodeHeader(header), certificate);
   const parent = before === undefined ? history.chainId : hashHeader(decodeBlock(before.block).header);
   if (header.height !== height || !equalBytes(header.parentHash, parent) || !bodyMatchesHeader(decoded))
     throw new ConsensusError('malformed', 'past block');
+  return decoded;
 }

@@ -15,6 +15,11 @@ export class ServingGate {
     this.#retention = retention;
   }
 
+  /** The others have gone on without this node: it is as after its start. */
+  close(): void {
+    this.#open = false;
+  }
+
   isOpen(): boolean {
     this.#open ||= this.#retention?.settled() === true && this.#isFresh();
     return this.#open;

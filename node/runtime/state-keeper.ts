@@ -121,19 +121,31 @@ export class StateKeeper {
     return bytes + keys * keyBytes >= this.#limits.changedBytesMax;
   }
 
-  /** Puts the state with which a chain began into pages, in steps: who can let others have their turn in between does so before `open`. */
-  *storeBase(): Generator<void> {
-    const { baseHeight } = this.#rows;
-    if (this.#pages.saved.height >= baseHeight) return;
-    // Where it was broken off: everything up to the last key is there.
-    const rows = this.#rows.base(this.#states.stored.lastKey() ?? new Uint8Array(0));
+  /** The state that was stored last. */
+  get stored(): LedgerState {
+    return this.#states.stored;
+  }
+
+  /** Puts the rows of a whole state, in order of key, into pages that have none after them. Says after each step how many it took. */
+  *storeRows(rows: Iterable<StateRow>, height: number): Generator<number> {
     for (const part of partsOf(rows, this.#limits.sortedBytesMax)) yield* this.#storing(part, 0);
-    this.#put([], baseHeight);
+    this.#put([], height);
+  }
+
+  #storeBase(): void {
+    const { baseHeight } = this.#rows;
+    const { height } = this.#pages.saved;
+    if (height >= baseHeight) return;
+    // Of the state before a leap.
+    if (height > 0) this.clear();
+    // Where it was broken off: everything up to the last key is there.
+    const rows = this.#rows.base(this.stored.lastKey() ?? new Uint8Array(0));
+    for (const _step of this.storeRows(rows, baseHeight));
   }
 
   /** Reads what the pages lack from the rows of the ledger: much only where there were no pages. */
   #catchUp(): LedgerState {
-    for (const _step of this.storeBase());
+    this.#storeBase();
     const newest = new Map<string, StateChange>();
     let [last, bytes] = [0, 0];
     const putNewest = (): void => {
@@ -157,7 +169,7 @@ export class StateKeeper {
     for (const _step of this.#storing(rows, height));
   }
 
-  *#storing(rows: readonly StateChange[], height: number): Generator<void> {
+  *#storing(rows: readonly StateChange[], height: number): Generator<number> {
     const obsolete: number[] = [];
     let name = this.#pages.saved.name;
     for (let at = 0; at < rows.length; at += STORED_ROWS) {
@@ -166,7 +178,7 @@ export class StateKeeper {
       if (next === undefined) continue;
       obsolete.push(...next.obsolete);
       ({ name } = next);
-      yield;
+      yield Math.min(STORED_ROWS, rows.length - at);
     }
     this.#pages.saveNow({ height, name, obsolete });
     this.#logger?.debug({ height, keys: rows.length }, 'state-stored');

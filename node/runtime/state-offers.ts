@@ -8,7 +8,7 @@ import type { Clock } from './clock.ts';
 export const STATE_PROTOCOL = '/phr/state/1.0.0';
 export const STATE_REQUEST_BYTES_MAX = 32;
 /** What a piece weighs at most, which is about its bytes: it is made and checked in some hundredths of a second. */
-const PIECE_WEIGHT_MAX = 256 * 1024;
+export const PIECE_WEIGHT_MAX = 256 * 1024;
 export const PIECES_MAX = 200_000;
 export const STATE_ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 /** A younger and smaller ledger is had from its blocks within seconds. */
@@ -47,7 +47,7 @@ export interface StateOffersInit {
 
 const LIMITS = { heightMin: HEIGHT_MIN, weightMin: WEIGHT_MIN, pieceWeightMax: PIECE_WEIGHT_MAX };
 
-/** Gives members that have no ledger yet the state after the newest block, piece by piece, while blocks go on. */
+/** Gives members that have no ledger, or an old one, the state after the newest block, piece by piece, while blocks go on. */
 export class StateOffers {
   readonly #init: StateOffersInit;
   readonly #limits: typeof LIMITS;

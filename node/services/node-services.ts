@@ -18,6 +18,7 @@ import { attachmentsOf, TagIndex } from '#node/runtime';
 import type {
   BlockRetention,
   LedgerApplication,
+  PastBlocks,
   RecordLog,
   TransactionRelay,
   UnfinishedBlocks,
@@ -56,6 +57,7 @@ export interface NodeServicesInit extends Omit<ConversionsInit, 'request' | 'sta
   application: LedgerApplication;
   relay: TransactionRelay;
   store: LedgerStore;
+  past: Pick<PastBlocks, 'progress'>;
   retention: Pick<BlockRetention, 'seen'>;
   recordLog: Pick<RecordLog, 'read'>;
   directory: Pick<DirectoryService, 'read'>;
@@ -279,7 +281,7 @@ async function submit(
   const admission = init.relay.submit(transaction);
   if (admission.kind !== 'new' && admission.kind !== 'known') {
     giveUp();
-    if (admission.kind === 'refused') throw refused(admission.refusal);
+    if (admission.kind === 'refused') throw refused(init, admission.refusal);
     if (admission.kind === 'full') throw new ServiceError('mempool-full');
     throw new ServiceError('malformed', { part: 'transaction' });
   }
@@ -287,7 +289,7 @@ async function submit(
   const cancel = init.setTimeout(giveUp, init.submitTimeoutMs);
   const outcome = await settlement;
   cancel();
-  if (outcome.kind === 'refused') throw refused(outcome.refusal);
+  if (outcome.kind === 'refused') throw refused(init, outcome.refusal);
   if (outcome.kind === 'given-up')
     throw new ServiceError('not-committed-in-time', { transaction: toHex(hash) });
   return { hash, height: outcome.height };
@@ -306,7 +308,10 @@ async function spreadAttachments(
   }
 }
 
-function refused(refusal: Refusal): ServiceError {
+function refused({ past }: NodeServicesInit, refusal: Refusal): ServiceError {
+  // It may be in a block that is not here yet: who is told that his nonce is used signs the same again.
+  if (refusal.code === 'nonce-used' && past.progress !== undefined)
+    return new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });
   return new ServiceError('refused-by-ledger', { refusal: refusal.code, ...refusal.facts });
 }
 

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { getHeapSpaceStatistics } from 'node:v8';
-import { StoredStates } from '#consensus/ledger';
 import type { StateChange } from '#consensus/ledger';
 import { StateKeeper } from '#node/runtime';
 import { openLedgerStore } from '#storage';
@@ -66,16 +65,14 @@ function fill(directory: string, keys: number): void {
   const store = openLedgerStore(directory);
   const edge = (byte: number): Uint8Array => Uint8Array.of(byte, ...new Uint8Array(31));
   for (let byte = 0; byte < 256; byte++)
-    store.putState(edge(byte), byte < 255 ? edge(byte + 1) : undefined, rowsUnder(byte, keys));
-  const bytes = new Uint8Array(1);
-  store.putBlocks([{ height: 1, block: bytes, certificate: bytes }]);
+    store.coming.replace(edge(byte), byte < 255 ? edge(byte + 1) : undefined, rowsUnder(byte, keys));
   const begun = processorMs();
-  for (const _step of new StateKeeper({ store }).storeBase());
+  const keeper = new StateKeeper({ store, pages: store.coming.newPages() });
+  for (const _step of keeper.storeRows(store.coming.rows(), 1));
   console.log(processorMs() - begun);
-  writeFileSync(
-    join(directory, 'root'),
-    new StoredStates(store.pages(), store.pages().saved.name, 0).stored.root,
-  );
+  writeFileSync(join(directory, 'root'), keeper.stored.root);
+  const bytes = new Uint8Array(1);
+  store.leap({ height: 1, block: bytes, certificate: bytes }, [], []);
   store.close();
 }
 

@@ -1,7 +1,9 @@
+import { cpSync } from 'node:fs';
 import { bitmapOf, hashHeader, voteBytes } from '#consensus';
 import type { Block, CommitCertificate } from '#consensus';
 import { LedgerApplication } from '#node/runtime';
 import { openLedgerStore } from '#storage';
+import type { LedgerStore } from '#storage';
 import { DOMAIN, equalBytes, signTagged, toHex } from '#crypto';
 import { expect } from 'vitest';
 import { backend, Consortium, INSTITUTIONS, node, START_MS } from '../ledger/consortium.ts';
@@ -18,10 +20,16 @@ export const silent = {
 export class Chain {
   readonly signer = new Consortium();
   readonly said = new Map<string, number>();
-  readonly directory = scratchDirectory();
+  readonly directory: string;
   nowMs = START_MS;
-  store = openLedgerStore(this.directory);
-  application = this.open(2);
+  store: LedgerStore;
+  application: LedgerApplication;
+
+  constructor(directory = scratchDirectory()) {
+    this.directory = directory;
+    this.store = openLedgerStore(directory);
+    this.application = this.open(2);
+  }
 
   open(rulesKnown: number): LedgerApplication {
     const { genesis, chainId } = this.signer;
@@ -42,6 +50,13 @@ export class Chain {
     this.store.close();
     this.store = openLedgerStore(this.directory);
     this.application = this.open(rulesKnown);
+  }
+
+  /** Its disk as a kill would leave it now. */
+  copy(): string {
+    const directory = scratchDirectory();
+    cpSync(this.directory, directory, { recursive: true });
+    return directory;
   }
 
   say(version: number, ...names: readonly string[]): void {

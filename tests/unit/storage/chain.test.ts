@@ -145,7 +145,9 @@ describe('a ledger', () => {
     const directory = scratchDirectory();
     await copyDatabase(join(crashed().directory, 'ledger.sqlite'), join(directory, 'ledger.sqlite'));
     const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
-    old.exec('DROP TABLE chain_file; DROP TABLE positions; PRAGMA user_version = 2');
+    old.exec(
+      'DROP TABLE chain_file; DROP TABLE positions; DROP TABLE coming; DROP TABLE base; PRAGMA user_version = 2',
+    );
     old.close();
     expectChain(directory, 20);
   });

@@ -137,7 +137,7 @@ it('opens what the first release wrote, whole', () => {
   openLedgerStore(directory).close();
   const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
   old.exec(`DROP TABLE recent; DROP TABLE changes; DROP TABLE chain_file; DROP TABLE positions;
-    PRAGMA user_version = 1;
+    DROP TABLE coming; DROP TABLE base; PRAGMA user_version = 1;
     INSERT INTO blocks VALUES (1, x'01', x'02'); INSERT INTO transactions VALUES (x'0a', 1, 4);
     INSERT INTO state VALUES (x'aa', x'01'), (x'bb', x'02'), (x'cc', x'03');
     INSERT INTO private VALUES ('room', x'dd', x'04');
