@@ -11,19 +11,23 @@ import { requireState } from '../../scripts/devnet/state-file.ts';
 import { prepareJoin } from './ledger/long-chain.ts';
 
 /**
- * How long a node without a ledger takes to work with that of the others, killed once on the way:
- * `node tests/bench/join.ts [records] [records of a transaction]`. Linux only: it reads /proc.
+ * How long a node without a ledger takes to work with that of the others, killed once on the way; then the same for a member that
+ * has missed half of the records and some blocks without any, of which an idle network makes 1,440 a day:
+ * `node tests/bench/join.ts [records] [records of a transaction] [idle blocks]`. Linux only: it reads /proc.
  */
 const RECORDS = Number(process.argv[2] ?? 100_000);
 const TOGETHER = Number(process.argv[3] ?? 16);
+const IDLE_BLOCKS = Number(process.argv[4] ?? 10_000);
 const ASK_MS = 100;
+/** Of a core, that a node takes which has nothing to do. */
+const IDLE_SHARE = 0.05;
 /** Of the processor's time in /proc. */
 const TICKS_A_SECOND = 100;
 
 const scratch = mkdtempSync(join(tmpdir(), 'phr-join-'));
 const dataDir = join(scratch, 'data');
-const plan = planDevnet({ seed: 'join', nodes: 4, basePort: await findFreeBasePort(4, 13_200) });
-const [joining = '', ...others] = plan.nodes.map(({ name }) => name);
+const plan = planDevnet({ seed: 'join', nodes: 4, basePort: await findFreeBasePort(4, 31_200) });
+const [joining = '', absent = '', ...others] = plan.nodes.map(({ name }) => name);
 
 async function statusOf(name: string): Promise<NodeStatus | undefined> {
   const url = plan.nodes.find((node) => node.name === name)?.apiUrl ?? '';
@@ -39,38 +43,57 @@ async function until(name: string, isThere: (status: NodeStatus) => boolean): Pr
   }
 }
 
-function processorSeconds(): number {
-  const pid = requireState(dataDir).processes.get(joining)?.pid ?? 0;
+function processorSeconds(name: string): number {
+  const pid = requireState(dataDir).processes.get(name)?.pid ?? 0;
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
   return (Number(fields[11]) + Number(fields[12])) / TICKS_A_SECOND;
 }
 
-const height = await prepareJoin(dataDir, plan, { records: RECORDS, together: TOGETHER });
-for (const name of others) startNode(dataDir, name);
+const absence = { records: RECORDS / 2, idleBlocks: IDLE_BLOCKS };
+const height = await prepareJoin(dataDir, plan, { records: RECORDS, together: TOGETHER, absence });
 const isThrough = ({ condition, copies }: NodeStatus): boolean =>
-  condition === 'working' && copies !== undefined && copies.records >= RECORDS;
-for (const name of others) await until(name, isThrough);
+  condition === 'working' && copies !== undefined && copies.records >= RECORDS - 1;
 
-console.log(`${RECORDS} records in ${height} blocks`);
-const startMs = performance.now();
-const say = (what: string, before = 0): void => {
-  const [seconds, ofProcessor] = [(performance.now() - startMs) / 1000, before + processorSeconds()];
-  console.log(`${what} after ${seconds.toFixed(1)} s, ${ofProcessor.toFixed(1)} s of its processor time`);
-};
-startNode(dataDir, joining);
-const isHalf = ({ joining: took, height: at }: NodeStatus): boolean =>
-  at > 0 || (took !== undefined && took.done >= took.all / 2);
-await until(joining, isHalf);
-say('half of the state');
-const before = processorSeconds();
-await signalNode(dataDir, joining, 'SIGKILL');
-startNode(dataDir, joining);
-await until(joining, (status) => status.height >= height && status.phase !== 'not-voting');
-say('killed there, it votes', before);
-await until(joining, (status) => status.joining === undefined);
-say('all blocks', before);
-await until(joining, isThrough);
-say('all of them gone through', before);
+/** A node goes through the blocks that it has at its first start, which is not what is measured. */
+async function untilIdle(name: string): Promise<void> {
+  await until(name, () => true);
+  for (let before = -1; processorSeconds(name) - before > IDLE_SHARE; await delay(1000))
+    before = processorSeconds(name);
+}
+
+async function measure(name: string): Promise<void> {
+  const startMs = performance.now();
+  const say = (what: string, before = 0): void => {
+    const [seconds, ofProcessor] = [(performance.now() - startMs) / 1000, before + processorSeconds(name)];
+    console.log(`  ${what} after ${seconds.toFixed(1)} s, ${ofProcessor.toFixed(1)} s of its processor time`);
+  };
+  startNode(dataDir, name);
+  // Each piece counts twice.
+  await until(
+    name,
+    ({ joining: took, height: at }) => at >= height || (took !== undefined && took.done >= took.all / 4),
+  );
+  say('half of the state');
+  const before = processorSeconds(name);
+  await signalNode(dataDir, name, 'SIGKILL');
+  startNode(dataDir, name);
+  await until(name, (status) => status.height >= height && status.phase !== 'not-voting');
+  say('killed there, it votes', before);
+  await until(name, (status) => status.joining === undefined);
+  say('all blocks', before);
+  await until(name, isThrough);
+  say('all of them gone through', before);
+}
+
+startNode(dataDir, absent);
+await untilIdle(absent);
+await endNodes(dataDir);
+for (const name of others) startNode(dataDir, name);
+for (const name of others) await untilIdle(name);
+console.log(`${RECORDS} records in ${height} blocks; without a ledger:`);
+await measure(joining);
+console.log(`away for ${absence.records} records and ${IDLE_BLOCKS} blocks more:`);
+await measure(absent);
 await endNodes(dataDir);
 rmSync(scratch, { recursive: true, force: true });
 process.exit(0);

@@ -2,9 +2,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { derivePersonKeys, fromHex, nobleBackend, sha256, utf8 } from '#crypto';
+import { derivePersonKeys, fromHex, linkOf, nobleBackend, sha256, utf8 } from '#crypto';
 import { createClient } from '#node/client';
 import type { NodeStatus } from '#node/client';
+import { hasBlockFile, openBlockstore } from '#storage';
 import { nodeFiles } from '../../scripts/devnet/node-process.ts';
 import { endNodes, signalNode, startNode } from '../../scripts/devnet/nodes.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
@@ -12,16 +13,16 @@ import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { viewNodes } from '../../scripts/devnet/readiness.ts';
-import { prepareJoin } from '../bench/ledger/long-chain.ts';
+import { FIRST_HEADERS, prepareJoin } from '../bench/ledger/long-chain.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 
 /** More than a node takes block by block. */
-const LEDGER = { records: 20_480, together: 16 };
+const LEDGER = { records: 20_480, together: 16, absence: { records: 16_384, idleBlocks: 1_500 } };
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-joining-'));
 const dataDir = join(scratch, 'data');
 const { signal } = new AbortController();
 const plan = planDevnet({ seed: 'joining', nodes: 4, basePort: await findFreeBasePort(4, 28_400) });
-const [late = '', ...others] = plan.nodes.map(({ name }) => name);
+const [late = '', absent = '', ...others] = plan.nodes.map(({ name }) => name);
 
 afterAll(async () => {
   await endNodes(dataDir);
@@ -38,30 +39,46 @@ async function until(name: string, isThere: (status: NodeStatus) => boolean): Pr
   return status;
 }
 
-it('an institution without a ledger decides with the others before it has the old blocks, and has them soon', async () => {
+it('an institution without a ledger, and one that was away for long, decide with the others before they have the old blocks, and have them soon', async () => {
   const height = await prepareJoin(dataDir, plan, LEDGER);
-  for (const name of others) startNode(dataDir, name);
-  for (const name of others) await until(name, ({ condition }) => condition === 'working');
-  startNode(dataDir, late);
-  const status = await until(late, ({ height: at, phase }) => at >= height && phase !== 'not-voting');
-  const log = readFileSync(nodeFiles(dataDir, late).log, 'utf8');
-  expect(log).toContain('"event":"state-taken"');
+  const blocks = join(nodeFiles(dataDir, absent).data, 'blocks');
+  const held = await openBlockstore(blocks);
+  for (const header of FIRST_HEADERS) await held.put(linkOf('dag-cbor', header), header);
+  await held.close();
+  const onDisk = (): boolean[] =>
+    FIRST_HEADERS.map((header) => hasBlockFile(blocks, linkOf('dag-cbor', header)));
+  expect(onDisk()).toEqual([true, true]);
 
-  // The other two are no quorum.
-  await signalNode(dataDir, others[0] ?? '', 'SIGKILL');
+  for (const name of others) startNode(dataDir, name);
+  for (const name of others) await until(name, ({ reachable }) => reachable === others.length);
+  for (const name of [late, absent]) startNode(dataDir, name);
+  const decides = ({ height: at, phase }: NodeStatus): boolean => at >= height && phase !== 'not-voting';
+  const { node } = await until(absent, decides);
   const client = createClient({
-    baseUrl: plan.nodes[0]?.apiUrl ?? '',
+    baseUrl: plan.nodes[1]?.apiUrl ?? '',
     genesis: new Uint8Array(readFileSync(genesisFile(dataDir))),
-    nodeId: status.node,
+    nodeId: node,
     backend: nobleBackend,
     keys: derivePersonKeys(nobleBackend, sha256(utf8('somebody new'))),
   });
-  const patient = { patienceMs: 120_000 };
-  await client.people.register({ role: 'patient', home: fromHex(status.node) }, patient);
+  await until(late, decides);
+  for (const name of [late, absent])
+    expect(readFileSync(nodeFiles(dataDir, name).log, 'utf8')).toContain('"event":"state-taken"');
 
-  await until(late, ({ joining, copies }) => joining === undefined && copies?.records === LEDGER.records);
+  // Without both there is no quorum.
+  await signalNode(dataDir, others[0] ?? '', 'SIGKILL');
+  await client.people.register({ role: 'patient', home: fromHex(node) }, { patienceMs: 120_000 });
+
+  for (const name of [late, absent])
+    await until(
+      name,
+      ({ joining, copies }) => joining === undefined && copies?.records === LEDGER.records - 1,
+    );
+  expect(onDisk()).toEqual([false, true]);
   await endNodes(dataDir);
-  const checked = await phr(['check', '--config', nodeFiles(dataDir, late).config], { cwd: scratch });
-  expect(checked.out).toMatch(/ok +blocks +\d+ of \d+ checked: hash, parent, certificate\n/);
-  expect(checked.out).toMatch(/ok +state /);
+  for (const name of [late, absent]) {
+    const checked = await phr(['check', '--config', nodeFiles(dataDir, name).config], { cwd: scratch });
+    expect(checked.out).toMatch(/ok +blocks +\d+ of \d+ checked: hash, parent, certificate\n/);
+    expect(checked.out).toMatch(/ok +state /);
+  }
 });

@@ -36,20 +36,34 @@ const silent = {
   error: () => undefined,
 };
 
-/** Devnet data of `makeChain` for all nodes but the first, which has no ledger. Gives the height. */
+/** The headers of a patient's first two records: where a node was away, she erases the first meanwhile. */
+export const FIRST_HEADERS = [utf8('erased'), utf8('kept')] as const;
+
+/**
+ * Devnet data of `makeChain` for all nodes but the first, which has no ledger. With `absence` the second has the ledger as it was
+ * before that. Gives the height.
+ */
 export async function prepareJoin(
   dataDir: string,
   plan: DevnetPlan,
-  { records, together }: Pick<ChainInit, 'records' | 'together'>,
+  ledger: Pick<ChainInit, 'records' | 'together' | 'absence'>,
 ): Promise<number> {
   await prepareDevnet(dataDir, plan);
   const backend = await createNativeBackend();
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
-  const [directory = '', ...others] = plan.nodes
-    .slice(1)
-    .map(({ name }) => join(nodeFiles(dataDir, name).data, 'ledger'));
-  const height = await makeChain({ backend, plan, genesis, directory, records, together });
-  for (const other of others) cpSync(directory, other, { recursive: true });
+  const [, absent = '', directory = '', ...others] = plan.nodes.map(({ name }) =>
+    join(nodeFiles(dataDir, name).data, 'ledger'),
+  );
+  const copyTo = (other: string): void => cpSync(directory, other, { recursive: true });
+  const height = await makeChain({
+    backend,
+    plan,
+    genesis,
+    directory,
+    ...ledger,
+    leave: () => copyTo(absent),
+  });
+  for (const other of ledger.absence ? others : [absent, ...others]) copyTo(other);
   return height;
 }
 
@@ -62,11 +76,15 @@ interface ChainInit {
   readonly records: number;
   /** Of one transaction; each block has one of every patient. */
   readonly together: number;
+  /** What a node misses: so many of the records, and between them so many blocks without any. */
+  readonly absence?: { readonly records: number; readonly idleBlocks: number };
+  /** The absence begins. */
+  readonly leave: () => void;
 }
 
 /**
  * The ledger of a devnet as if its people had anchored so many records: every signature is true, but nobody stored the records
- * themselves. Faster than to upload them by the time that sealing, copies and votes take. Gives the height.
+ * themselves. Faster than to upload them by the time that sealing, copies and votes take.
  */
 async function makeChain(init: ChainInit): Promise<number> {
   const { backend, plan, together } = init;
@@ -100,10 +118,8 @@ async function makeChain(init: ChainInit): Promise<number> {
       kind,
       body,
     } as Transaction;
-    const admission = application.mempool.admit(
-      signTransaction(backend, transaction, keys.sign.secretKey),
-      true,
-    );
+    const wire = signTransaction(backend, transaction, keys.sign.secretKey);
+    const admission = application.mempool.admit(wire, true);
     if (admission.kind !== 'new') throw new Error(JSON.stringify(admission));
   };
 
@@ -129,15 +145,17 @@ async function makeChain(init: ChainInit): Promise<number> {
     await application.commit(block, certify(block));
   };
 
+  const named: Uint8Array[] = [];
   const anchor = (patient: PersonKeys): void => {
     const next = readNextSequence((key) => application.state.get(key), patient.id, patient.id);
     const records = Array.from({ length: together }, (_, i) => ({
       nonce: new Uint8Array(randomBytes(32)),
-      header: linkOf('dag-cbor', randomBytes(32)),
+      header: linkOf('dag-cbor', (named.length === 0 ? FIRST_HEADERS[i] : undefined) ?? randomBytes(32)),
       sequence: next + i,
       previous: null,
       tags: Array.from({ length: TAGS }, () => new Uint8Array(randomBytes(8))),
     }));
+    if (named.length === 0) named.push(recordIdOf(patient.id, patient.id, records[0]?.nonce ?? patient.id));
     const stored = storedHashOf(
       chainId,
       patient.id,
@@ -168,10 +186,25 @@ async function makeChain(init: ChainInit): Promise<number> {
   await commit();
   for (const { id } of patients) submit(keys, 'person.approve', { person: id, reason: null });
   await commit();
-  for (let done = 0; done < init.records; done += PATIENTS * together) {
-    for (const patient of patients) anchor(patient);
+  let done = 0;
+  const anchorUpTo = async (records: number): Promise<void> => {
+    for (; done < records; done += PATIENTS * together) {
+      for (const patient of patients) anchor(patient);
+      await commit();
+    }
+  };
+  const { absence } = init;
+  await anchorUpTo(init.records - (absence?.records ?? 0));
+  if (absence) init.leave();
+  const [left, idleBlocks] = [done, absence?.idleBlocks ?? 0];
+  for (let i = 0; i < idleBlocks; i += 1) {
+    await anchorUpTo(left + ((init.records - left) * i) / idleBlocks);
     await commit();
   }
+  await anchorUpTo(init.records);
+  const [first = keys] = patients;
+  if (absence) submit(first, 'record.erase', { patient: first.id, records: named });
+  if (absence) await commit();
   store.close();
   return application.height;
 }
