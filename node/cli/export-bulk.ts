@@ -11,10 +11,13 @@ interface OpenFile {
 /** A type as the name of a file, whatever stood there. */
 const nameOf = (type: string): string => type.replaceAll(/[^A-Za-z]/g, '').slice(0, 64) || 'Other';
 
-async function writeTypes(folder: string, entries: readonly ExportEntry[]): Promise<Map<string, OpenFile>> {
+async function writeTypes(
+  folder: string,
+  entries: AsyncIterable<ExportEntry> | Iterable<ExportEntry>,
+): Promise<Map<string, OpenFile>> {
   const files = new Map<string, OpenFile>();
   try {
-    for (const entry of entries) {
+    for await (const entry of entries) {
       const type = nameOf(parseResource(entry.bytes).resourceType);
       const path = join(folder, `${type}.ndjson`);
       const file = files.get(type) ?? { handle: openSync(path, 'wx', 0o600), count: 0 };
@@ -36,7 +39,7 @@ async function writeTypes(folder: string, entries: readonly ExportEntry[]): Prom
 export async function writeBulkFolder(
   folder: string,
   timeMs: number,
-  entries: readonly ExportEntry[],
+  entries: AsyncIterable<ExportEntry> | Iterable<ExportEntry>,
 ): Promise<void> {
   const part = `${folder}.part`;
   rmSync(part, { recursive: true, force: true });

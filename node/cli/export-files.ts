@@ -23,6 +23,10 @@ export interface FileCounts {
   readonly filesMissing: number;
 }
 
+type Entries = AsyncIterable<ExportEntry> | Iterable<ExportEntry>;
+/** The records that name files, once the entries have been gone through. */
+type Naming = () => readonly OpenedRecord[];
+
 const countsOf = ({ found, bytes, missing }: AttachedFiles): FileCounts => ({
   files: found.length,
   fileBytes: bytes,
@@ -35,40 +39,41 @@ const countsOf = ({ found, bytes, missing }: AttachedFiles): FileCounts => ({
  */
 export async function writeBundleWithFiles(
   run: ExportRun,
-  records: readonly OpenedRecord[],
-  entries: readonly ExportEntry[],
+  entries: Entries,
+  naming: Naming,
 ): Promise<FileCounts> {
   const { client, patient, options } = run;
-  const attached = await openAttached(client.files, { patient, records }, options);
-  const counts = countsOf(attached);
-  if (counts.fileBytes > INLINE_BYTES_MAX) {
-    const megabytes = Math.ceil(counts.fileBytes / 1e6);
-    throw new UsageError(
-      `the attached files have ${megabytes} MB, too much for one JSON file: take --format archive`,
-    );
+  let counts: FileCounts = { files: 0, fileBytes: 0, filesMissing: 0 };
+  async function* all(): AsyncGenerator<ExportEntry | ExportFile> {
+    yield* entries;
+    const attached = await openAttached(client.files, { patient, records: naming() }, options);
+    counts = countsOf(attached);
+    if (counts.fileBytes > INLINE_BYTES_MAX) {
+      const megabytes = Math.ceil(counts.fileBytes / 1e6);
+      throw new UsageError(
+        `the attached files have ${megabytes} MB, too much for one JSON file: take --format archive`,
+      );
+    }
+    for (const { url, stored } of attached.found)
+      yield { fullUrl: url, contentType: stored.mediaType, pieces: () => stored.pieces() };
   }
-  const files = attached.found.map(({ url, stored }): ExportFile => ({
-    fullUrl: url,
-    contentType: stored.mediaType,
-    pieces: () => stored.pieces(),
-  }));
-  for await (const part of bundleOf([...entries, ...files], { timeMs: run.timeMs })) run.write(part);
+  for await (const part of bundleOf(all(), { timeMs: run.timeMs })) run.write(part);
   return counts;
 }
 
 /** A tar archive with the bundle, and each file as it is; a few parts of a file in memory at most. */
-export async function writeArchive(
-  run: ExportRun,
-  records: readonly OpenedRecord[],
-  entries: readonly ExportEntry[],
-): Promise<FileCounts> {
+export async function writeArchive(run: ExportRun, entries: Entries, naming: Naming): Promise<FileCounts> {
   const { client, patient, options, timeMs } = run;
-  const attached = await openAttached(client.files, { patient, records }, options);
-  const bundle: Uint8Array[] = [];
-  for await (const part of bundleOf(entries, { timeMs })) bundle.push(part);
-  const size = bundle.reduce((sum, { length }) => sum + length, 0);
-  run.write(tarHeader({ path: 'bundle.json', size, timeMs }));
-  for (const part of bundle) run.write(part);
+  let size = 0;
+  const header = (): Uint8Array => tarHeader({ path: 'bundle.json', size, timeMs });
+  run.write(header());
+  for await (const part of bundleOf(entries, { timeMs })) {
+    run.write(part);
+    size += part.length;
+  }
+  // Its size is known only now.
+  run.write(header(), 0);
+  const attached = await openAttached(client.files, { patient, records: naming() }, options);
   run.write(tarPadding(size));
   for (const { file, stored } of attached.found) {
     const path = `files/${file}${EXTENSIONS[stored.mediaType] ?? ''}`;

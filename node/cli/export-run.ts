@@ -15,9 +15,9 @@ import {
   parseResource,
   summaryRecord,
 } from '#node/records';
-import type { ExportEntry, ResearchReport } from '#node/records';
-import { accountPatient, recordedBy } from '#node/client';
-import type { CallOptions, OpenedRecord, PhrClient } from '#node/client';
+import type { ExportEntry, ResearchReport, Resource } from '#node/records';
+import { accountPatient, filesIn, recordedBy } from '#node/client';
+import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#node/client';
 import { UsageError } from './command.ts';
 import { writeBulkFolder } from './export-bulk.ts';
 import { writeArchive, writeBundleWithFiles } from './export-files.ts';
@@ -34,6 +34,9 @@ export const EXPORT_FORMATS = [
 ] as const;
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 
+/** As many as one line of the patient's audit list names: she gets no more lines for it. */
+const OPENED_AT_ONCE = REPORT_RECORDS_MAX;
+
 export interface ExportRun {
   readonly client: PhrClient;
   readonly format: ExportFormat;
@@ -44,7 +47,8 @@ export interface ExportRun {
   readonly months?: readonly string[];
   readonly timeMs: number;
   readonly options: CallOptions;
-  write(bytes: Uint8Array): void;
+  /** At the end, or over what was written at a position. */
+  readonly write: (bytes: Uint8Array, position?: number) => void;
   /** Of bulk data, which has a file for each type. */
   readonly folder?: string;
 }
@@ -64,9 +68,14 @@ export interface ExportReport {
  * @throws ClientError, UsageError when a grant is not for research
  */
 export async function runExport(run: ExportRun): Promise<ExportReport> {
-  const opened = await openedRecords(run);
-  const entries = opened.flatMap(entriesOf);
-  const counts = { records: opened.length, consents: 0, auditEvents: 0 };
+  const hits = await hitsOf(run);
+  const counts = { records: 0, consents: 0, auditEvents: 0 };
+  const hasFiles = run.format === 'everything' || run.format === 'archive';
+  const naming: OpenedRecord[] = [];
+  const entries = entriesIn(run, hits, (record) => {
+    counts.records += 1;
+    if (hasFiles && filesIn([record]).length > 0) naming.push(record);
+  });
   switch (run.format) {
     case 'ndjson':
       for await (const part of ndjsonOf(entries)) run.write(part);
@@ -82,18 +91,17 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
     case 'archive': {
       const consents = await consentsOf(run);
       const auditEvents = await accessesOf(run);
-      const all = [...entries, ...consents, ...auditEvents];
+      const all = followedBy(entries, [...consents, ...auditEvents]);
       const write = run.format === 'archive' ? writeArchive : writeBundleWithFiles;
-      const attached = await write(run, opened, all);
+      const attached = await write(run, all, () => naming);
       return { ...counts, consents: consents.length, auditEvents: auditEvents.length, attached };
     }
     case 'ips':
       run.write(await summaryOf(run, entries));
       return counts;
     case 'research': {
-      const resources = entries.map(({ bytes }) => parseResource(bytes));
       const { timeMs, client } = run;
-      const research = await exportForResearch(resources, {
+      const research = await exportForResearch(resourcesIn(entries), {
         timeMs,
         random: (length) => client.backend.random(length),
         write: (line) => run.write(line),
@@ -103,7 +111,44 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
   }
 }
 
-async function openedRecords(run: ExportRun): Promise<OpenedRecord[]> {
+/** The records in the clear, some at a time: those of a life with a wearable fit no memory. */
+async function* entriesIn(
+  { client, grant, options }: ExportRun,
+  all: readonly Hit[],
+  onRecord: (record: OpenedRecord) => void,
+): AsyncGenerator<ExportEntry> {
+  for (let at = 0; at < all.length; at += OPENED_AT_ONCE) {
+    const hits = all.slice(at, at + OPENED_AT_ONCE);
+    const ofAll: CallOptions = {
+      ...options,
+      onProgress: (step) =>
+        options.onProgress?.(
+          step.what === 'opened' ? { ...step, done: at + step.done, total: all.length } : step,
+        ),
+    };
+    const records = grant
+      ? (await client.sharing.openShared({ grant, hits }, ofAll)).records
+      : await client.records.openAll(hits, ofAll);
+    for (const record of records) {
+      onRecord(record);
+      yield* entriesOf(record);
+    }
+  }
+}
+
+async function* followedBy(
+  first: AsyncIterable<ExportEntry>,
+  rest: readonly ExportEntry[],
+): AsyncGenerator<ExportEntry> {
+  yield* first;
+  yield* rest;
+}
+
+async function* resourcesIn(entries: AsyncIterable<ExportEntry>): AsyncGenerator<Resource> {
+  for await (const { bytes } of entries) yield parseResource(bytes);
+}
+
+async function hitsOf(run: ExportRun): Promise<readonly Hit[]> {
   const { client, patient, options, grant } = run;
   const when = run.months === undefined ? {} : { months: run.months };
   if (grant) {
@@ -112,7 +157,7 @@ async function openedRecords(run: ExportRun): Promise<OpenedRecord[]> {
       throw new UsageError('the grant is not for research: its purpose is not HRESCH');
     const { hits, complete } = await client.sharing.search({ grant, keywords: '*', ...when }, options);
     if (!complete) throw new UsageError('more records than one export takes; name fewer months');
-    return [...(await client.sharing.openShared({ grant, hits }, options)).records];
+    return hits;
   }
   const { hits, complete } = await client.records.search(
     { patient, categories: CATEGORIES, keywords: '*', ...when },
@@ -127,7 +172,7 @@ async function openedRecords(run: ExportRun): Promise<OpenedRecord[]> {
       await client.records.report(patient, ids, 'export', options);
     }
   }
-  return await client.records.openAll(newest, options);
+  return newest;
 }
 
 const entriesOf = ({ mediaType, resource, hit }: OpenedRecord): ExportEntry[] =>
@@ -178,14 +223,14 @@ const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
 
 /** The International Patient Summary of the patient, not of whoever else has a Patient in the record. */
-async function summaryOf(run: ExportRun, entries: readonly ExportEntry[]): Promise<Uint8Array> {
+async function summaryOf(run: ExportRun, entries: AsyncIterable<ExportEntry>): Promise<Uint8Array> {
   const { client, patient, timeMs, options, grant } = run;
-  const found = entries.map(({ bytes }) => {
-    const resource = parseResource(bytes);
+  const found = new Map<string, Resource>();
+  for await (const resource of resourcesIn(entries)) {
     const id = resource['id'];
-    return { fullUrl: typeof id === 'string' && UUID.test(id) ? `urn:uuid:${id}` : freshUrl(), resource };
-  });
-  const unique = [...new Map(found.map((entry) => [entry.fullUrl, entry])).values()];
+    found.set(typeof id === 'string' && UUID.test(id) ? `urn:uuid:${id}` : freshUrl(), resource);
+  }
+  const unique = [...found].map(([fullUrl, resource]) => ({ fullUrl, resource }));
   const known = grant === undefined ? await accountPatient(client, patient, options) : undefined;
   const unknown = {
     resourceType: 'Patient',
@@ -205,14 +250,17 @@ export function requireFree(path: string): void {
 /** A file that is there whole or not at all, for its owner alone. @throws UsageError when there is one already */
 export async function writeWhole<T>(
   file: string,
-  work: (write: (bytes: Uint8Array) => void) => Promise<T>,
+  work: (write: ExportRun['write']) => Promise<T>,
 ): Promise<T> {
   requireFree(file);
   const part = `${file}.part`;
   const handle = openSync(part, 'w', 0o600);
+  let end = 0;
   try {
-    const result = await work((bytes) => {
-      for (let at = 0; at < bytes.length;) at += writeSync(handle, bytes, at);
+    const result = await work((bytes, position = end) => {
+      for (let at = 0; at < bytes.length;)
+        at += writeSync(handle, bytes, at, bytes.length - at, position + at);
+      end = Math.max(end, position + bytes.length);
     });
     renameSync(part, file);
     return result;

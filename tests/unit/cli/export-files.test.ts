@@ -8,7 +8,7 @@ import { bundleOf, documentReference, encodeResource, INLINE_BYTES_MAX } from '#
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
 import { downloadAll } from '../../../dashboard/app/worker/patient/download.ts';
 import { writeBundleWithFiles } from '../../../node/cli/export-files.ts';
-import { runExport } from '../../../node/cli/export-run.ts';
+import { runExport, writeWhole } from '../../../node/cli/export-run.ts';
 import type { ExportFormat } from '../../../node/cli/export-run.ts';
 import { openClinic } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
@@ -51,17 +51,11 @@ async function upload(bytes: Uint8Array, contentType: string, title: string): Pr
 
 const exported = async (format: ExportFormat) => {
   const { maria } = clinic;
-  const parts: Uint8Array[] = [];
-  const report = await runExport({
-    client: maria,
-    format,
-    patient: maria.keys.id,
-    months,
-    timeMs: TIME_MS,
-    options: {},
-    write: (bytes) => void parts.push(Uint8Array.from(bytes)),
-  });
-  return { report, bytes: Buffer.concat(parts) };
+  const file = join(mkdtempSync(join(folder, 'export-')), format);
+  const report = await writeWhole(file, (write) =>
+    runExport({ client: maria, format, patient: maria.keys.id, months, timeMs: TIME_MS, options: {}, write }),
+  );
+  return { report, bytes: readFileSync(file) };
 };
 
 interface Entry {
@@ -154,9 +148,9 @@ describe('what is exported with its files', () => {
       months,
       timeMs: TIME_MS,
       options: {},
-      write: (): never => expect.fail(),
+      write: (bytes: Uint8Array) => expect(Buffer.from(bytes).toString()).not.toContain('Binary'),
     } as const;
-    await expect(writeBundleWithFiles(run, records, [])).rejects.toThrow(/135 MB.*--format archive/);
+    await expect(writeBundleWithFiles(run, [], () => records)).rejects.toThrow(/135 MB.*--format archive/);
   });
 
   it('says which files are not there any more, and holds the others', async () => {

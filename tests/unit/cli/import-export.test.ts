@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { importBundle, monthsBetween, parseBundle } from '#node/records';
 import { toHex } from '#crypto';
+import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { PhrClient } from '#node/client';
 import { runExport, writeWhole } from '../../../node/cli/export-run.ts';
 import type { ExportFormat, ExportReport } from '../../../node/cli/export-run.ts';
@@ -99,6 +100,16 @@ describe('an import into the network', () => {
         .entries.map(({ bytes }) => decode(bytes))
         .toSorted(),
     ).toEqual([...new Set(entriesOf(luna.url).map(({ bytes }) => decode(bytes)))].toSorted());
+  });
+
+  it('writes the first records out before it has opened the last, and counts them all', async () => {
+    const [opened, openedAtWrite]: [number[], number[]] = [[], []];
+    const { report } = await exportAs(clinic.maria, 'ndjson', {
+      options: { onProgress: ({ what, done }) => void (what === 'opened' && opened.push(done)) },
+      write: () => void openedAtWrite.push(opened.length),
+    });
+    expect([openedAtWrite[0], report.records > 2 * REPORT_RECORDS_MAX]).toEqual([REPORT_RECORDS_MAX, true]);
+    expect(opened).toEqual(Array.from({ length: report.records }, (_, i) => i + 1));
   });
 
   it('sends nothing a second time, not from another device and not by the doctor in charge', async () => {
