@@ -11,8 +11,8 @@ import { requireState } from '../../scripts/devnet/state-file.ts';
 import { prepareJoin } from './ledger/long-chain.ts';
 
 /**
- * How long a node without a ledger takes to work with that of the others, killed once on the way; then the same for a member that
- * has missed half of the records and some blocks without any, of which an idle network makes 1,440 a day:
+ * How long a node takes to work with the others, killed once on the way: a member that has missed half of the records and some
+ * blocks without any, of which an idle network makes 1,440 a day; then one without a ledger.
  * `node tests/bench/join.ts [records] [records of a transaction] [idle blocks]`. Linux only: it reads /proc.
  */
 const RECORDS = Number(process.argv[2] ?? 100_000);
@@ -90,10 +90,12 @@ await untilIdle(absent);
 await endNodes(dataDir);
 for (const name of others) startNode(dataDir, name);
 for (const name of others) await untilIdle(name);
-console.log(`${RECORDS} records in ${height} blocks; without a ledger:`);
-await measure(joining);
-console.log(`away for ${absence.records} records and ${IDLE_BLOCKS} blocks more:`);
+console.log(
+  `${RECORDS} records in ${height} blocks; away for ${absence.records} and ${IDLE_BLOCKS} idle blocks:`,
+);
 await measure(absent);
+console.log('without a ledger:');
+await measure(joining);
 await endNodes(dataDir);
 rmSync(scratch, { recursive: true, force: true });
 process.exit(0);
