@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { chmod, link, mkdir, open, opendir, readFile, rm, stat } from 'node:fs/promises';
+import { chmod, link, mkdir, open, opendir, readFile, rm } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { setImmediate } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { gatherChain } from './chain.ts';
 import { syncDirectory } from './durable-file.ts';
@@ -12,6 +13,9 @@ import { StorageError } from './storage-error.ts';
 const BLOCK_NAME = /^[0-9a-f]{64}$/;
 /** Parts of a block store that hold no block, or none that can be relied on. */
 const NOT_BLOCKS = new Set(['quarantine', 'temporary', 'log']);
+
+/** Of the chain, before Ctrl-C is heard. */
+const BLOCKS_AT_ONCE = 16;
 
 /** Blocks that were copied or counted. */
 export interface BlockCount {
@@ -24,7 +28,17 @@ export interface BlockCount {
  * blocks in it too.
  * @throws StorageError `read-failed`, `write-failed`
  */
-export async function copyDatabase(from: string, to: string): Promise<void> {
+export async function copyDatabase(
+  from: string,
+  to: string,
+  {
+    signal,
+    onHeight,
+  }: {
+    readonly signal?: AbortSignal | undefined;
+    readonly onHeight?: (height: number, last: number) => void;
+  } = {},
+): Promise<void> {
   await mkdir(dirname(to), { recursive: true, mode: 0o700 });
   let database: DatabaseSync;
   try {
@@ -36,13 +50,18 @@ export async function copyDatabase(from: string, to: string): Promise<void> {
     database.prepare('VACUUM INTO ?').run(to);
     const copy = new DatabaseSync(to);
     try {
-      gatherChain(copy, from);
+      for (const [height, last] of gatherChain(copy, from)) {
+        onHeight?.(height, last);
+        if (height % BLOCKS_AT_ONCE === 0) await setImmediate();
+        signal?.throwIfAborted();
+      }
     } finally {
       copy.close();
     }
     await chmod(to, 0o600);
     await syncFile(to);
   } catch (cause) {
+    signal?.throwIfAborted();
     throw new StorageError('write-failed', { cause });
   } finally {
     database.close();
@@ -97,7 +116,7 @@ const isBlock = (path: string, bytes: Uint8Array): boolean =>
   createHash('sha256').update(bytes).digest('hex') === basename(path);
 
 export interface CopyOptions {
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** An earlier copy: blocks never change, so what it has takes no room again where links are possible. */
   readonly earlier?: string;
   readonly onBlock?: (done: BlockCount) => void;
@@ -196,16 +215,28 @@ export async function countBlocks(
   return { count, bytes, damaged };
 }
 
-/** Size and SHA-256 (hex) of a file. */
-export async function digestOf(path: string): Promise<{ bytes: number; sha256: string }> {
+/** Size and SHA-256 (hex) of a file; with `to`, of the very bytes that are on the disk there afterwards. */
+export async function digestOf(
+  path: string,
+  {
+    signal,
+    onBytes,
+    to,
+  }: { signal?: AbortSignal | undefined; onBytes?: (bytes: number) => void; to?: string | undefined } = {},
+): Promise<{ bytes: number; sha256: string }> {
   const hash = createHash('sha256');
-  const handle = await open(path, 'r');
-  try {
-    for await (const chunk of handle.createReadStream({ autoClose: false })) hash.update(chunk as Buffer);
-  } finally {
-    await handle.close();
+  let bytes = 0;
+  await using handle = await open(path, 'r');
+  await using copy = to === undefined ? undefined : await open(to, 'w', 0o600);
+  for await (const chunk of handle.createReadStream({ autoClose: false, highWaterMark: 1024 * 1024 })) {
+    signal?.throwIfAborted();
+    hash.update(chunk as Buffer);
+    await copy?.writeFile(chunk as Buffer);
+    bytes += (chunk as Buffer).length;
+    onBytes?.(bytes);
   }
-  return { bytes: (await stat(path)).size, sha256: hash.digest('hex') };
+  await copy?.sync();
+  return { bytes, sha256: hash.digest('hex') };
 }
 
 /** What a receipt or a list says to be there must outlive a power cut: a synced directory keeps names, not contents. */

@@ -175,9 +175,9 @@ export class Chain {
 
 /**
  * Takes the blocks that lie in a file beside the database `from` into `copy`, a copy of it that nobody else has open: then it
- * is whole by itself.
+ * is whole by itself. Says after each block which it was, and which is the last.
  */
-export function gatherChain(copy: DatabaseSync, from: string): void {
+export function* gatherChain(copy: DatabaseSync, from: string): Generator<[height: number, last: number]> {
   const isLedger = copy.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'chain_file'").get();
   if (isLedger === undefined || copy.prepare('SELECT 1 FROM chain_file').get() === undefined) return;
   const chain = new Chain(copy, from, 'read');
@@ -187,10 +187,14 @@ export function gatherChain(copy: DatabaseSync, from: string): void {
     const block = copy.prepare('INSERT INTO blocks VALUES (?, ?, ?)');
     const changes = copy.prepare('INSERT INTO changes VALUES (?, ?)');
     // What they changed is in the state that was leapt to.
-    for (const entry of chain.beforeLeap()) block.run(entry.height, entry.block, entry.certificate);
+    for (const entry of chain.beforeLeap()) {
+      block.run(entry.height, entry.block, entry.certificate);
+      yield [entry.height, chain.height];
+    }
     for (const entry of chain.inFile()) {
       block.run(entry.height, entry.block, entry.certificate);
       if (entry.changes.length > 0) changes.run(entry.height, entry.changes);
+      yield [entry.height, chain.height];
     }
     copy.exec('DELETE FROM positions; DELETE FROM chain_file; COMMIT');
   } finally {

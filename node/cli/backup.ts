@@ -1,15 +1,15 @@
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { decodeGenesis } from '#consensus/ledger';
 import { noteBackup } from '#node/runtime';
 import { lockDirectory } from '#storage';
-import type { BlockCount, CopyOptions } from '#storage';
-import { dataLayout } from '../config.ts';
-import { bytesOf, createBackup, partOf, placeBackup, readBackupList, verifyBackup } from './backup-files.ts';
-import type { BackupFinding, BackupList } from './backup-files.ts';
-import { EXIT, flagOption, requiredOption, UsageError } from './command.ts';
+import { restoreBackup, verifyBackup } from './backup-trial.ts';
+import type { Trial } from './backup-trial.ts';
+import { bytesOf, createBackup, partOf, readBackupList } from './backup-files.ts';
+import type { BackupList } from './backup-files.ts';
+import { EXIT, flagOption, requiredOption, textOption, UsageError } from './command.ts';
 import type { Command, CommandArgs, ExitCode } from './command.ts';
-import { displayOf, progressLine } from './progress-line.ts';
+import { showing } from './progress-line.ts';
 import { readNodeParts } from './start.ts';
 import { runVerb, wordsOf } from './verbs.ts';
 import type { Verbs } from './verbs.ts';
@@ -21,21 +21,6 @@ function placeOf({ values, io }: CommandArgs) {
   return { config, genesis: decodeGenesis(genesis) };
 }
 
-/** With a line that says how far it is. */
-async function copying<T>(
-  { io, values }: CommandArgs,
-  run: (options: CopyOptions) => Promise<T>,
-): Promise<T> {
-  const display = displayOf(io, flagOption(values, 'json'));
-  const onBlock = ({ count, bytes }: BlockCount): void =>
-    display.show(() => progressLine(bytes, undefined, `${count} encrypted blocks`));
-  try {
-    return await run({ signal: io.signal, onBlock });
-  } finally {
-    display.end();
-  }
-}
-
 async function create(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
   const { config, genesis } = placeOf(args);
@@ -44,12 +29,12 @@ async function create(args: CommandArgs): Promise<ExitCode> {
   const earlier = values['since'];
   if (typeof earlier === 'string') readBackupList(resolve(io.cwd, earlier));
   const init = { dataDir, directory, name, genesis, nowMs: Date.now() };
-  const list = await copying(args, async (options) => {
+  const list = await showing(io, flagOption(values, 'json'), async (work) => {
     try {
-      return await createBackup(init, {
-        ...options,
-        ...(typeof earlier === 'string' ? { earlier: resolve(io.cwd, earlier) } : {}),
-      });
+      return await createBackup(
+        { ...init, ...(typeof earlier === 'string' ? { earlier: resolve(io.cwd, earlier) } : {}) },
+        work,
+      );
     } catch (error) {
       if (existsSync(partOf(directory)))
         io.err(
@@ -70,7 +55,12 @@ async function create(args: CommandArgs): Promise<ExitCode> {
 async function verify(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
   const { config } = placeOf(args);
-  const { list, findings } = await checked(args);
+  const [trial, named] = [await trialOf(args), textOption(values, 'scratch')];
+  const scratch = named === undefined ? undefined : resolve(io.cwd, named);
+  const findings = await showing(io, flagOption(values, 'json'), (work) =>
+    verifyBackup(trial, scratch, work),
+  );
+  const { list } = trial;
   const isWhole = findings.every(({ state }) => state === 'ok');
   noteBackup(config.dataDir, { ...lineOf(list, Date.now()), isWhole });
   if (flagOption(values, 'json')) io.out(`${JSON.stringify({ ...summaryOf(list), isWhole, findings })}\n`);
@@ -78,7 +68,6 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
   return isWhole ? EXIT.ok : EXIT.error;
 }
 
-/** What is there is put aside, never overwritten; the journal stays, so that no vote is forgotten. */
 async function restore(args: CommandArgs): Promise<ExitCode> {
   const { values, io } = args;
   if (!flagOption(values, 'yes'))
@@ -86,14 +75,16 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
   const { config } = placeOf(args);
   const release = lockDirectory(config.dataDir);
   try {
-    const { list, findings } = await checked(args);
+    const trial = await trialOf(args);
+    const { list } = trial;
+    const { findings, aside } = await showing(io, flagOption(values, 'json'), (work) =>
+      restoreBackup(trial, config.dataDir, work),
+    );
     const bad = findings.find(({ state }) => state === 'failed');
     if (bad !== undefined) {
       io.err(`nothing was changed: ${bad.part}: ${bad.text}\n`);
       return EXIT.error;
     }
-    const aside = putAside(config.dataDir);
-    await copying(args, (options) => placeBackup(backupOf(args), config.dataDir, options));
     if (flagOption(values, 'json')) io.out(`${JSON.stringify({ ...summaryOf(list), aside })}\n`);
     else {
       io.out(`restored at height ${list.height}; the node fetches what came since from the others\n`);
@@ -105,22 +96,11 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
   }
 }
 
-async function checked(args: CommandArgs): Promise<{ list: BackupList; findings: BackupFinding[] }> {
+async function trialOf(args: CommandArgs): Promise<Trial> {
   const { genesis } = placeOf(args);
+  const directory = backupOf(args);
   const { createNativeBackend } = await import('#crypto/native');
-  const backend = await createNativeBackend();
-  const init = { directory: backupOf(args), genesis, backend };
-  return await copying(args, (options) => verifyBackup(init, options));
-}
-
-function putAside(dataDir: string): string | null {
-  const { ledger, blocks } = dataLayout(dataDir);
-  const parts = [ledger, blocks, join(dataDir, 'accounts')].filter((path) => existsSync(path));
-  if (parts.length === 0) return null;
-  const aside = join(dataDir, `before-restore-${Date.now()}`);
-  mkdirSync(aside, { mode: 0o700 });
-  for (const path of parts) renameSync(path, join(aside, path.slice(dataDir.length + 1)));
-  return aside;
+  return { directory, list: readBackupList(directory), genesis, backend: await createNativeBackend() };
 }
 
 const lineOf = (list: BackupList, verifiedAtMs: number | null) => ({
@@ -145,28 +125,31 @@ const VERBS: Verbs = { create, verify, restore };
 export const backupCommand: Command = {
   name: 'backup',
   summary: 'copy what a node has, prove that the copy is whole, and put it back',
-  usage: `<${wordsOf(VERBS)}> --config <file> --backup <directory> [--since <backup>] [--yes] [--json]`,
+  usage: `<${wordsOf(VERBS)}> --config <file> --backup <directory> [--since <backup>] [--scratch <directory>] [--yes] [--json]`,
   help: `
 A backup holds ledger, accounts (the wrapped keys of the people who sign in here, which nobody else has) and encrypted
 blocks. It does not hold the journal: votes must never be put back, and a node without its journal keeps silent until the
 network is past what it may have signed. It does not hold the node's key: back that up by itself, elsewhere. What is
-erased later stays in backups that were made before: delete them in time.
+erased later stays in backups that were made before: delete them in time. What was broken off goes on with the same
+command.
 
-  create   of a node that runs or is stopped, into a directory that is not there yet. One that was broken off goes on
+  create   of a node that runs or is stopped, into a directory that is not there yet
   verify   puts the copy into a directory of its own and checks it there: files, chain, blocks with their certificates,
            the state root, the hash of every encrypted block
-  restore  verifies, puts what is there aside, and places the copy. The node must be stopped; --yes is needed
+  restore  copies and verifies, then puts what is there aside. The node must be stopped; --yes is needed
 
   --config <file>        the node's configuration
   --backup <directory>   where the backup is, or will be
   --since <backup>       for create: an earlier one on the same disk; blocks that it has take no room again, and either
                          may be deleted
+  --scratch <directory>  for verify: where the ledger is copied to; default beside the backup
   --yes                  for restore: yes, in the place of what the node has
   --json                 the answer as one line of JSON`,
   options: {
     config: { type: 'string' },
     backup: { type: 'string' },
     since: { type: 'string' },
+    scratch: { type: 'string' },
     yes: { type: 'boolean' },
     json: { type: 'boolean' },
   },

@@ -1,38 +1,45 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { bodyMatchesHeader, decodeBlock, decodeCertificate, hashHeader, verifyCertificate } from '#consensus';
 import { ValidatorHistory } from '#consensus/ledger';
 import type { Genesis, LedgerState } from '#consensus/ledger';
 import { equalBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
-import { readPast, setChanges, StateKeeper } from '#node/runtime';
-import { openStatePages } from '#storage';
-import type { LedgerStore, StoredBlock } from '#storage';
+import { inSlices, readPast, setChanges, StateKeeper, systemClock } from '#node/runtime';
+import type { LedgerStore, StatePages, StoredBlock } from '#storage';
 import type { Finding } from './check.ts';
+import type { LongWork } from './progress-line.ts';
 
 /** How many blocks are checked: the first, the last and others evenly between. */
 export const BLOCKS_SAMPLED_MAX = 64;
 
+interface ChainCheck {
+  readonly backend: Backend;
+  readonly genesis: Genesis;
+  readonly store: LedgerStore;
+  readonly head: StoredBlock;
+  /** Empty, or as a check of the same ledger left them that was broken off. */
+  readonly pages: StatePages;
+}
+
 /**
  * Two findings: every sampled block is whole, belongs to this chain, follows its parent, and has a certificate of a quorum; and
- * the stored rows of the state have the root that the head's header names. For that the state is made from them once more.
+ * the stored rows of the state have the root that the head's header names. For that the state is made from them once more, in
+ * pages: memory does not grow with it.
  */
-export function checkChain(
-  backend: Backend,
-  store: LedgerStore,
-  genesis: Genesis,
-  head: StoredBlock,
-): Finding[] {
-  const scratch = mkdtempSync(join(tmpdir(), 'phr-check-'));
-  const pages = openStatePages(scratch);
-  try {
-    const state = new StateKeeper({ store, pages }).open(decodeBlock(head.block).header.stateRoot);
-    return [checkBlocks(backend, store, genesis, head.height, state), checkState(state, head)];
-  } finally {
-    pages.close();
-    rmSync(scratch, { recursive: true, force: true });
+export async function checkChain(
+  { backend, genesis, store, head, pages }: ChainCheck,
+  { signal, show }: LongWork,
+): Promise<Finding[]> {
+  const keeper = new StateKeeper({ store, pages, limits: { heldBytesMax: 0 } });
+  const pause = inSlices(systemClock);
+  let keys = 0;
+  for (const { height, rows } of keeper.storeAll()) {
+    keys += rows;
+    show?.(() => `state: block ${height} of ${head.height}, ${keys} keys written`);
+    await pause();
+    signal?.throwIfAborted();
   }
+  const state = keeper.stored;
+  return [checkBlocks(backend, store, genesis, head.height, state), checkState(state, head)];
 }
 
 function checkBlocks(

@@ -1,10 +1,18 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { deriveNodeKeys, equalBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import { chainIdOf, decodeGenesis, verifyGenesis } from '#consensus/ledger';
 import type { Genesis, Institution } from '#consensus/ledger';
-import { damageOf, lockDirectory, openJournal, openLedgerStore, StorageError } from '#storage';
+import {
+  damageOf,
+  lockDirectory,
+  openJournal,
+  openLedgerStore,
+  openStatePages,
+  StorageError,
+} from '#storage';
+import type { LedgerStore, StoredBlock } from '#storage';
 import { dataLayout } from '../config.ts';
 import type { Config } from '../config.ts';
 import { lostParts, lostShareOfBlocks } from '../lost-parts.ts';
@@ -13,10 +21,13 @@ import { EXIT, flagOption, requiredOption } from './command.ts';
 import type { Command, ExitCode } from './command.ts';
 import { examineCertificate } from './doctor/certificate.ts';
 import { LOST_TEXT, lostBlocksText } from './lost-text.ts';
+import { showing } from './progress-line.ts';
+import type { LongWork } from './progress-line.ts';
 import { readNodeParts } from './start.ts';
 
 /** Of the sealed blocks: fewer can have been on their way when the node stopped. */
 const LOST_SHARE_MAX = 0.05;
+const CHECK_PAGES = /^check-\d+\.pages$/;
 
 export interface Finding {
   part:
@@ -44,7 +55,8 @@ Reads and never repairs. Checks that config, genesis and key belong together, th
 for a while, that no process holds the data
 directory, that the journal is whole, that the stored chain begins at the genesis and ends at a certified head, that
 a sample of blocks hashes and is certified, that the stored state has the root that the head names, and that accounts
-and sealed records are there. Whatever is gone or damaged is named with what is safe and what to do.
+and sealed records are there. Whatever is gone or damaged is named with what is safe and what to do. The state is
+made once more beside the ledger; a check that was broken off goes on.
 
 Exit codes: 0 all is well, 1 something is damaged or does not fit, 3 the node runs, so its files were left alone, or
 the certificate needs a look.
@@ -55,10 +67,8 @@ the certificate needs a look.
   positionals: { min: 0, max: 0 },
   async run({ values, io }) {
     const { createNativeBackend } = await import('#crypto/native');
-    const findings = await checkNode(
-      resolve(io.cwd, requiredOption(values, 'config')),
-      await createNativeBackend(),
-    );
+    const [file, backend] = [resolve(io.cwd, requiredOption(values, 'config')), await createNativeBackend()];
+    const findings = await showing(io, flagOption(values, 'json'), (work) => checkNode(file, backend, work));
     if (flagOption(values, 'json')) io.out(`${JSON.stringify(findings)}\n`);
     else
       for (const { part, state, text } of findings) io.out(`${state.padEnd(8)} ${part.padEnd(8)} ${text}\n`);
@@ -73,7 +83,11 @@ export function verdictOf(findings: readonly Finding[]): ExitCode {
 }
 
 /** @throws ConfigError, NodeKeyError, LedgerError when there is nothing to check */
-export async function checkNode(configFile: string, backend: Backend): Promise<Finding[]> {
+export async function checkNode(
+  configFile: string,
+  backend: Backend,
+  work: LongWork = {},
+): Promise<Finding[]> {
   const { config, genesis: genesisBytes, nodeRoot } = readNodeParts(configFile);
   const genesis = decodeGenesis(genesisBytes);
   verifyGenesis(backend, genesis);
@@ -102,7 +116,7 @@ export async function checkNode(configFile: string, backend: Backend): Promise<F
   }
   try {
     findings.push({ part: 'lock', state: 'ok', text: 'no process holds the data directory' });
-    findings.push(...(await checkFiles(backend, config.dataDir, genesis)));
+    findings.push(...(await checkFiles(backend, config.dataDir, genesis, work)));
   } finally {
     release();
   }
@@ -110,10 +124,15 @@ export async function checkNode(configFile: string, backend: Backend): Promise<F
 }
 
 /** Where a part is gone, its own check would find nothing wrong with nothing. */
-async function checkFiles(backend: Backend, dataDir: string, genesis: Genesis): Promise<Finding[]> {
+async function checkFiles(
+  backend: Backend,
+  dataDir: string,
+  genesis: Genesis,
+  work: LongWork,
+): Promise<Finding[]> {
   const layout = dataLayout(dataDir);
   const ledger = existsSync(join(layout.ledger, 'ledger.sqlite'))
-    ? checkLedger(backend, layout.ledger, genesis)
+    ? await checkLedger(backend, layout.ledger, genesis, work)
     : [{ part: 'ledger', state: 'ok', text: 'empty' } as const];
   const isReadable = ledger.every(({ part, state }) => part !== 'ledger' || state === 'ok');
   const lost = isReadable ? lostParts(dataDir) : [];
@@ -192,7 +211,12 @@ async function checkJournal(directory: string): Promise<Finding> {
   }
 }
 
-function checkLedger(backend: Backend, directory: string, genesis: Genesis): Finding[] {
+async function checkLedger(
+  backend: Backend,
+  directory: string,
+  genesis: Genesis,
+  work: LongWork,
+): Promise<Finding[]> {
   if (!existsSync(directory)) return [{ part: 'ledger', state: 'ok', text: 'empty' }];
   try {
     const store = openLedgerStore(directory);
@@ -201,7 +225,7 @@ function checkLedger(backend: Backend, directory: string, genesis: Genesis): Fin
       if (head === undefined) return [{ part: 'ledger', state: 'ok', text: 'no block yet' }];
       return [
         { part: 'ledger', state: 'ok', text: `height ${head.height}` },
-        ...checkChain(backend, store, genesis, head),
+        ...(await checkBeside(directory, { backend, genesis, store, head }, work)),
       ];
     } finally {
       store.close();
@@ -209,5 +233,24 @@ function checkLedger(backend: Backend, directory: string, genesis: Genesis): Fin
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     return [{ part: 'ledger', state: 'failed', text: `${error.code}: ${error.message}` }];
+  }
+}
+
+/** Not among the temporary files: these are often in memory, and a state may have many gigabytes. */
+async function checkBeside(
+  directory: string,
+  init: { backend: Backend; genesis: Genesis; store: LedgerStore; head: StoredBlock },
+  work: LongWork,
+): Promise<Finding[]> {
+  const name = `check-${init.head.height}.pages`;
+  // A node that has run since is checked from its beginning.
+  for (const other of readdirSync(directory))
+    if (CHECK_PAGES.test(other) && other !== name) rmSync(join(directory, other));
+  const pages = openStatePages(directory, name);
+  try {
+    return await checkChain({ ...init, pages }, work);
+  } finally {
+    pages.close();
+    if (work.signal?.aborted !== true) rmSync(join(directory, name));
   }
 }

@@ -14,6 +14,26 @@ export function progressLine(done: number, total: number | undefined, counts: st
   return `${bar} ${String(Math.floor(share * 100)).padStart(3)} %  ${megabytes}  ${counts}`;
 }
 
+/** What may take hours: it can be broken off, and says how far it is. */
+export interface LongWork {
+  readonly signal?: AbortSignal;
+  readonly show?: (line: () => string) => void;
+}
+
+/** Runs it with a line on the terminal. */
+export async function showing<T>(
+  io: CliIo,
+  isJson: boolean,
+  run: (work: LongWork) => Promise<T>,
+): Promise<T> {
+  const display = displayOf(io, isJson);
+  try {
+    return await run({ signal: io.signal, show: (line) => display.show(line) });
+  } finally {
+    display.end();
+  }
+}
+
 /** Draws over itself on a terminal, and says nothing anywhere else. */
 export class ProgressDisplay {
   readonly #write: (text: string) => void;

@@ -33,11 +33,23 @@ const LIMITS = {
 
 const NOTHING = { keys: 0, bytes: 0 };
 
+interface Step {
+  readonly height: number;
+  readonly rows: number;
+}
+
+/** What blocks up to a height have changed, by key. */
+interface Changes {
+  readonly newest: Map<string, StateChange>;
+  bytes: number;
+  height: number;
+}
+
 interface StateKeeperInit {
   readonly store: LedgerStore;
   /** Those of the store, or others that are made from its rows. */
   readonly pages?: StatePages;
-  readonly limits?: typeof LIMITS;
+  readonly limits?: Partial<typeof LIMITS>;
   /** Hears how far it is when all pages are made anew, which takes a while. */
   readonly logger?: Logger;
 }
@@ -57,8 +69,8 @@ export class StateKeeper {
   /** That of the state which is being written. */
   #height = 0;
 
-  constructor({ store, pages = store.pages(), limits = LIMITS, logger }: StateKeeperInit) {
-    this.#limits = limits;
+  constructor({ store, pages = store.pages(), limits, logger }: StateKeeperInit) {
+    this.#limits = { ...LIMITS, ...limits };
     this.#logger = logger;
     this.#rows = store.stateRows;
     this.#pages = pages;
@@ -129,46 +141,58 @@ export class StateKeeper {
   /** Puts the rows of a whole state, in order of key, into pages that have none after them. Says after each step how many it took. */
   *storeRows(rows: Iterable<StateRow>, height: number): Generator<number> {
     for (const part of partsOf(rows, this.#limits.sortedBytesMax)) yield* this.#storing(part, 0);
-    this.#put([], height);
+    yield* this.#storing([], height);
   }
 
-  #storeBase(): void {
-    const { baseHeight } = this.#rows;
-    const { height } = this.#pages.saved;
-    if (height >= baseHeight) return;
-    // Of the state before a leap.
-    if (height > 0) this.clear();
-    // Where it was broken off: everything up to the last key is there.
-    const rows = this.#rows.base(this.stored.lastKey() ?? new Uint8Array(0));
-    for (const _step of this.storeRows(rows, baseHeight));
+  /**
+   * Puts all that the pages lack into them, from the rows of the ledger; who breaks it off goes on later about where he was. Says
+   * after each step up to which height it is, 0 while that is none, and how many rows it took.
+   */
+  *storeAll(): Generator<Step> {
+    const rest = yield* this.#storeMost();
+    if (rest.newest.size > 0) yield* this.#storeChanges(rest);
   }
 
   /** Reads what the pages lack from the rows of the ledger: much only where there were no pages. */
   #catchUp(): LedgerState {
-    this.#storeBase();
-    const newest = new Map<string, StateChange>();
-    let [last, bytes] = [0, 0];
-    const putNewest = (): void => {
-      this.#put(inOrder(newest), last);
-      newest.clear();
-      bytes = 0;
-    };
-    for (const { height, rows } of this.#rows.after(this.#pages.saved.height)) {
-      for (const row of rows) newest.set(Buffer.from(row[0]).toString('latin1'), [...row]);
-      bytes += bytesOf(rows);
-      last = height;
-      if (bytes >= this.#limits.sortedBytesMax) putNewest();
-    }
-    if (!this.#states.isHeld && this.#isMuch({ keys: newest.size, bytes })) putNewest();
-    this.#changed = { keys: newest.size, bytes };
+    const rest = resultOf(this.#storeMost());
+    const { newest } = rest;
+    if (!this.#states.isHeld && this.#isMuch({ keys: newest.size, bytes: rest.bytes }))
+      resultOf(this.#storeChanges(rest));
+    this.#changed = { keys: newest.size, bytes: rest.bytes };
     return this.#states.open().with(newest.values());
   }
 
-  /** Stores rows, sorted by key, that make the state that of a height. Nobody else reads yet. */
-  #put(rows: readonly StateChange[], height: number): void {
-    for (const _step of this.#storing(rows, height));
+  /** Gives what the last blocks changed, which is not worth pages yet. */
+  *#storeMost(): Generator<Step, Changes> {
+    const { baseHeight } = this.#rows;
+    if (this.#pages.saved.height < baseHeight) {
+      // Of the state before a leap.
+      if (this.#pages.saved.height > 0) this.clear();
+      // Where it was broken off: everything up to the last key is there.
+      const base = this.#rows.base(this.stored.lastKey() ?? new Uint8Array(0));
+      for (const rows of this.storeRows(base, baseHeight)) yield { height: 0, rows };
+    }
+    const changes: Changes = { newest: new Map(), bytes: 0, height: 0 };
+    for (const { height, rows } of this.#rows.after(this.#pages.saved.height)) {
+      for (const row of rows) changes.newest.set(Buffer.from(row[0]).toString('latin1'), [...row]);
+      changes.bytes += bytesOf(rows);
+      changes.height = height;
+      if (changes.bytes >= this.#limits.sortedBytesMax) yield* this.#storeChanges(changes);
+      else yield { height, rows: 0 };
+    }
+    return changes;
   }
 
+  /** Leaves them empty. */
+  *#storeChanges(changes: Changes): Generator<Step, void> {
+    const { newest, height } = changes;
+    for (const rows of this.#storing(inOrder(newest), height)) yield { height, rows };
+    newest.clear();
+    changes.bytes = 0;
+  }
+
+  /** Stores rows, sorted by key, that make the state that of a height. Nobody else reads yet. */
   *#storing(rows: readonly StateChange[], height: number): Generator<number> {
     const obsolete: number[] = [];
     let name = this.#pages.saved.name;
@@ -182,6 +206,13 @@ export class StateKeeper {
     }
     this.#pages.saveNow({ height, name, obsolete });
     this.#logger?.debug({ height, keys: rows.length }, 'state-stored');
+  }
+}
+
+function resultOf<T>(steps: Generator<unknown, T>): T {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
   }
 }
 
