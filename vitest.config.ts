@@ -39,6 +39,8 @@ const THOROUGH = [
   'tests/unit/gateway/refusals.test.ts',
   'tests/unit/gateway/broker-refusals.test.ts',
   'tests/unit/runtime/growth.test.ts',
+  'tests/unit/runtime/returning.test.ts',
+  'tests/unit/client/age.test.ts',
   'tests/unit/records/import-memory.test.ts',
   'tests/unit/ledger/sender-matrix.test.ts',
   'tests/unit/ledger/state-matrix.test.ts',

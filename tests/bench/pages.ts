@@ -1,10 +1,6 @@
 import { CHAIN_BLOCKS_MAX } from '#node/client';
-import { administratorCalls } from '../../dashboard/app/worker/administrator/calls.ts';
-import { auditorCalls } from '../../dashboard/app/worker/auditor/calls.ts';
-import type { WorkerContext } from '../../dashboard/app/worker/context.ts';
-import { doctorCalls } from '../../dashboard/app/worker/doctor/calls.ts';
-import { patientCalls } from '../../dashboard/app/worker/patient/calls.ts';
 import { admit, openClinic } from '../unit/client/clinic.ts';
+import { FIRST_PAGES } from './first-pages.ts';
 import { browser, contextOf } from './worker-context.ts';
 
 /**
@@ -22,31 +18,10 @@ await admit(network, 'ada', 'auditor');
 while (network.height < BLOCKS) network.commit([]);
 while (network.directory.lists.newest() === undefined);
 
-const everything = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
-const pages: [string, string, (context: WorkerContext) => Promise<unknown>][] = [
-  ['doctor: home', 'alice', (context) => doctorCalls['doctor.home'](context, undefined)],
-  ['patient: share', 'maria', (context) => patientCalls['patient.recipients'](context, undefined)],
-  [
-    'administrator: home',
-    'administrator 0 0',
-    (context) => administratorCalls['administrator.home'](context, undefined),
-  ],
-  [
-    'administrator: people',
-    'administrator 0 0',
-    (context) => administratorCalls['administrator.people'](context, { role: '', limit: 50 }),
-  ],
-  [
-    'auditor: events',
-    'ada',
-    (context) => auditorCalls['auditor.events'](context, { filter: everything, shown: 50 }),
-  ],
-];
-
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 print(`${network.height} blocks`);
 for (const isWithoutDirectory of [false, true]) {
-  for (const [title, name, open] of pages) {
+  for (const [title, name, open] of FIRST_PAGES) {
     network.tampering = { isWithoutDirectory, chainBlocksMax: CHAIN_BLOCKS_MAX };
     const { client, spent } = browser(network, name, { clock: { now: () => network.timeMs } });
     await client.signIn();

@@ -11,6 +11,7 @@ export const contextOf = (client: PhrClient, role = 'doctor'): WorkerContext =>
     signedIn: () => ({ client, person: { id: toHex(client.keys.id), role, name: '' } }),
     signal: new AbortController().signal,
     progress: () => undefined,
+    part: () => undefined,
   }) as unknown as WorkerContext;
 
 /** What a client was sent. */

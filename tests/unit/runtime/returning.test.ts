@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encode, utf8 } from '#crypto';
 import { hashTransaction } from '#consensus/ledger';
 import { answerPast, readPast, StateKeeper } from '#node/runtime';
+import { createNodeServices } from '#node/services';
 import { copyDatabase } from '#storage';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { Chain, silent } from './chain.ts';
@@ -128,6 +129,29 @@ describe('a member that was away for long', () => {
     await joining(chain).returning.leap();
     expect(chain.application.mempool.size).toBe(0);
     chain.store.close();
+  });
+
+  test('tells nobody that his nonce is used while the block with his transaction may be missing', async () => {
+    const chain = await absent();
+    const { returning, past } = joining(chain);
+    await returning.leap();
+    const { application, store } = chain;
+    const relay = { submit: (wire: Uint8Array) => application.mempool.admit(wire, true) };
+    const parts = {
+      application,
+      store,
+      past,
+      relay,
+      quorumInReach: () => true,
+      setTimeout: () => () => undefined,
+    };
+    const services = createNodeServices(parts as unknown as Parameters<typeof createNodeServices>[0]);
+    const again = () => services.submit(transactions[LEFT_AT]!, { signal: new AbortController().signal });
+    await expect(again()).rejects.toMatchObject({ code: 'unavailable' });
+    past.start();
+    await until(() => past.isWhole);
+    expect(await again()).toMatchObject({ height: LEFT_AT + 2 });
+    store.close();
   });
 
   test.each(liesOf(source))('is not misled by %s', async (_name, lie) => {

@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { RestingDriver, ServingGate } from '#node/runtime';
+import type { ConsensusDriver } from '#node/runtime';
+
+/** Drivers that note what is asked of them; with `isFailing` each fails while it is stopped. */
+function world({ isFailing = false } = {}) {
+  const steps: string[] = [];
+  let made = 0;
+  const driver = new RestingDriver(() => {
+    const number = ++made;
+    const { promise: failure, resolve } = Promise.withResolvers<string>();
+    const note = (step: string) => async () => void steps.push(`${step} ${number}`);
+    const stop = async (): Promise<void> => {
+      if (isFailing) resolve('disk');
+      await note('stop')();
+    };
+    return { failure, stop, start: note('start'), onFork: note('listen') } as unknown as ConsensusDriver;
+  });
+  driver.onFork(() => undefined);
+  return { driver, steps, work: async () => void steps.push('work') };
+}
+
+test('no driver runs while the ledger is changed, and the next has the same listeners', async () => {
+  const { driver, steps, work } = world();
+  await driver.rest(work);
+  await driver.stop();
+  expect(steps).toEqual(['listen 1', 'stop 1', 'work', 'listen 2', 'start 2', 'stop 2']);
+});
+
+test('none begins after a change that failed', async () => {
+  const { driver, steps } = world();
+  await expect(driver.rest(() => Promise.reject(new Error('half done')))).rejects.toThrow('half done');
+  expect(steps).toEqual(['listen 1', 'stop 1']);
+});
+
+test('none begins after one that stopped for safety', async () => {
+  const { driver, steps, work } = world({ isFailing: true });
+  await driver.rest(work);
+  expect([steps, await driver.failure]).toEqual([['listen 1', 'stop 1'], 'disk']);
+});
+
+test('a node that was left behind while it ran gives nothing out until it has gone through what it missed', () => {
+  let isSettled = true;
+  const gate = new ServingGate(() => true);
+  gate.watch({ settled: () => isSettled });
+  expect(gate.isOpen()).toBe(true);
+  isSettled = false;
+  expect(gate.isOpen()).toBe(true);
+  gate.close();
+  expect(gate.isOpen()).toBe(false);
+  isSettled = true;
+  expect(gate.isOpen()).toBe(true);
+});
