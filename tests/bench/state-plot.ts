@@ -4,7 +4,9 @@ export interface StateFigures {
   /** Of the processor, as all times. The first start makes the pages. */
   readonly startMs: number;
   readonly firstStartMs: number;
+  /** What the process has grown by, garbage included; and the most that the ledger holds when that is collected. */
   readonly memoryMiB: number;
+  readonly heldMiB: number;
   readonly blockMs: number;
   readonly changedKeyUs: number;
   readonly proofMs: number;

@@ -20,6 +20,8 @@ import type { StateFigures } from './state-plot.ts';
  */
 const CHANGED_KEYS = 700;
 const BLOCKS = 100;
+/** Looked at for memory after those: enough for pages to be written in between. */
+const BLOCKS_WEIGHED = 40;
 const PROOFS = 20;
 const PROVEN_KEYS = 64;
 /** The first two bytes of a key are its number: so rows can be made in order, few at a time. */
@@ -58,6 +60,12 @@ const memoryMiB = (): number => {
   const bytes = young.reduce((sum, { physical_space_size: size }) => sum + size, 0);
   return (process.memoryUsage.rss() - bytes) / 2 ** 20;
 };
+function heldMiB(): number {
+  // Twice: arrays are freed behind the first.
+  for (let i = 0; i < 2; i++) globalThis.gc?.();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return (heapUsed + arrayBuffers) / 2 ** 20;
+}
 const median = (list: number[]): number => list.toSorted((a, b) => a - b)[list.length >> 1] ?? Number.NaN;
 
 /** As a node that joins: the state after a block comes as rows, and goes into pages. */
@@ -87,13 +95,13 @@ function startMsOf(directory: string, root: Uint8Array): number {
 }
 
 async function measure(directory: string, keys: number): Promise<Omit<StateFigures, 'firstStartMs'>> {
-  const memoryBefore = memoryMiB();
+  const [heldBefore, memoryBefore] = [heldMiB(), memoryMiB()];
   const store = openLedgerStore(directory);
   const keeper = new StateKeeper({ store });
   let state = keeper.open(readFileSync(join(directory, 'root')));
   const blocksMs: number[] = [];
   let changingMs = 0;
-  for (let height = 2; height < 2 + BLOCKS; height++) {
+  const addBlock = async (height: number): Promise<void> => {
     // Without a pattern, and none twice.
     const numbers = Array.from(
       { length: CHANGED_KEYS },
@@ -110,7 +118,9 @@ async function measure(directory: string, keys: number): Promise<Omit<StateFigur
     await new Promise((resolve) => setImmediate(resolve));
     changingMs += processorMs() - committed;
     blocksMs.push(processorMs() - from);
-  }
+  };
+  for (let i = 0; i < BLOCKS; i++) await addBlock(2 + i);
+  const times = { blockMs: median(blocksMs), changedKeyUs: (1000 * changingMs) / (BLOCKS * CHANGED_KEYS) };
   const proofsMs = Array.from({ length: PROOFS }, (_, i) => {
     const proven = Array.from({ length: PROVEN_KEYS }, (__, k) =>
       keyOf(((i * PROVEN_KEYS + k) * 104_729) % keys),
@@ -120,13 +130,18 @@ async function measure(directory: string, keys: number): Promise<Omit<StateFigur
     return processorMs() - from;
   });
   const memory = memoryMiB() - memoryBefore;
+  let held = 0;
+  for (let i = 0; i < BLOCKS_WEIGHED; i++) {
+    await addBlock(2 + BLOCKS + i);
+    held = Math.max(held, heldMiB() - heldBefore);
+  }
   store.close();
   return {
     keys,
     startMs: startMsOf(directory, state.root),
     memoryMiB: memory,
-    blockMs: median(blocksMs),
-    changedKeyUs: (1000 * changingMs) / (BLOCKS * CHANGED_KEYS),
+    heldMiB: held,
+    ...times,
     proofMs: median(proofsMs),
     diskMiB: statSync(join(directory, 'state.pages')).size / 2 ** 20,
   };
@@ -134,7 +149,7 @@ async function measure(directory: string, keys: number): Promise<Omit<StateFigur
 
 /** A process of its own does one part, and what it says last is its result. */
 function runPart(run: string, directory: string, keys: number): string {
-  const args = [import.meta.filename, String(keys), '--run', run, '--data', directory];
+  const args = ['--expose-gc', import.meta.filename, String(keys), '--run', run, '--data', directory];
   return spawnSync(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' }).stdout;
 }
 
@@ -154,7 +169,7 @@ if (values.data === undefined) {
     const of = figuresOf(keys);
     const fixed = (number: number): string => number.toFixed(number < 10 ? 1 : 0);
     console.log(
-      `${keys} keys: start ${fixed(of.startMs)} ms of the processor, the first ${fixed(of.firstStartMs)} ms, memory of the ledger ${fixed(of.memoryMiB)} MiB, ` +
+      `${keys} keys: start ${fixed(of.startMs)} ms of the processor, the first ${fixed(of.firstStartMs)} ms, memory of the ledger ${fixed(of.memoryMiB)} MiB, without garbage ${fixed(of.heldMiB)} MiB, ` +
         `block of ${CHANGED_KEYS} changed keys ${fixed(of.blockMs)} ms, of that a key in the state ${fixed(of.changedKeyUs)} us, ` +
         `proof of ${PROVEN_KEYS} keys ${fixed(of.proofMs)} ms, pages ${fixed(of.diskMiB)} MiB`,
     );
