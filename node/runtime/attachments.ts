@@ -1,5 +1,16 @@
 import type { CID } from '#crypto';
-import type { Transaction } from '#consensus/ledger';
+import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
+
+type LinksIn<T> = T extends CID
+  ? T
+  : T extends Uint8Array
+    ? never
+    : T extends readonly (infer Item)[]
+      ? LinksIn<Item>
+      : T extends object
+        ? LinksIn<T[keyof T]>
+        : never;
+type Unlinked = { [K in TransactionKind]: [LinksIn<Bodies[K]>] extends [never] ? K : never }[TransactionKind];
 
 /**
  * Sealed blocks that a transaction links, headers of records aside (those are held where the receipts say): profiles,
@@ -41,7 +52,8 @@ export function attachmentsOf(transaction: Transaction): CID[] {
       links.push(transaction.body.text);
       break;
     default:
-      break;
+      // A kind with a link does not compile until it is named above: its block would be neither copied nor erased.
+      transaction.kind satisfies Unlinked | 'record.anchor';
   }
   return links.filter((link) => link !== null);
 }
