@@ -81,10 +81,10 @@ export class Chain {
     const blockHash = hashHeader(header);
     const message = voteBytes(this.signer.chainId, 'commit', height, 0, blockHash);
     const signatures = this.application.validatorsAt(height).map(({ id }) => {
-      const name = INSTITUTIONS.find((one) => equalBytes(node(one).id, id))!;
+      const name = [...INSTITUTIONS, 'fifth'].find((one) => equalBytes(node(one).id, id))!;
       return signTagged(backend, DOMAIN.vote, message, node(name).validator.secretKey);
     });
-    const bitmap = bitmapOf([0, 1, 2, 3], 4);
+    const bitmap = bitmapOf([...signatures.keys()], signatures.length);
     return { height, round: 0, blockHash, scheme: 1, bitmap, signatures };
   }
 
@@ -98,10 +98,15 @@ export class Chain {
   /** A version is proposed and decided. */
   async adopt(version = 2): Promise<void> {
     this.say(version, ...INSTITUTIONS);
-    const admission = this.application.mempool.admit(this.propose(version), true);
+    await this.decide(this.propose(version));
+  }
+
+  /** A proposal of north's first administrator, and the voices of all of these institutions. */
+  async decide(proposal: Uint8Array, voices: readonly string[] = INSTITUTIONS.slice(0, 3)): Promise<void> {
+    const admission = this.application.mempool.admit(proposal, true);
     if (admission.kind !== 'new') throw new Error(JSON.stringify(admission));
     await this.commit();
-    for (const name of INSTITUTIONS.slice(0, 3)) {
+    for (const name of voices) {
       for (const which of [1, 2]) {
         const sender = `${name}-admin-${which}`;
         if (sender === 'north-admin-1') continue;

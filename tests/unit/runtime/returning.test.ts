@@ -2,11 +2,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encode, utf8 } from '#crypto';
+import { decodeCertificate, encodeCertificate } from '#consensus';
 import { hashTransaction } from '#consensus/ledger';
 import { answerPast, readPast, StateKeeper } from '#node/runtime';
 import { createNodeServices } from '#node/services';
 import { copyDatabase } from '#storage';
+import { INSTITUTIONS, node } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { decodeWire, encodeWire } from '../../../node/runtime/consensus-wire.ts';
 import { Chain, silent } from './chain.ts';
 import { HONEST, killedAtEachMoment, LIAR, liesOf, register, Source, until } from './joining-world.ts';
 import type { Tell } from './joining-world.ts';
@@ -228,5 +231,60 @@ describe('a member that was away for long', () => {
     ]);
     expect(existsSync(join(chain.directory, 'coming.pages'))).toBe(false);
     await expectWhole(chain);
+  });
+});
+
+describe('while it was away an institution joined, and left again', () => {
+  let changed: Source;
+
+  beforeAll(async () => {
+    changed = new Source();
+    const { signer } = changed;
+    await changed.commit();
+    await changed.decide(signer.sign('north-admin-1', 'membership.admit', signer.application('fifth', 6)));
+    while (signer.height < 8) await changed.commit();
+    const removal = { institution: node('fifth').id, fromHeight: 13 };
+    await changed.decide(signer.sign('north-admin-1', 'membership.remove', removal), INSTITUTIONS);
+    while (signer.height < 16) await changed.commit();
+    expect(changed.application.changes()).toHaveLength(2);
+  });
+
+  afterAll(() => changed.store.close());
+
+  test.each([1, 7])('it proves both changes to others at once, having left at block %i', async (height) => {
+    const chain = new Chain();
+    await changed.follow(chain, height);
+    const { returning, past } = changed.joining(chain);
+    expect(await returning.leap()).toBe(true);
+    expect(chain.application.changes()).toEqual(changed.application.changes());
+    past.start();
+    await until(() => past.isWhole);
+    chain.restart(2);
+    expect(chain.application.head()).toEqual(changed.application.head());
+    chain.store.close();
+  });
+
+  test('it takes nothing from a member that keeps the changes to itself', async () => {
+    const chain = new Chain();
+    const tell: Tell = (_peer, said, request) => (request.length === 0 ? said.with(2, {}) : said);
+    const { begin } = changed.joining(chain, { tell });
+    const offers = await begin.look();
+    expect([offers.length, await begin.take(offers[0]!), chain.application.height]).toEqual([1, false, 0]);
+    chain.store.close();
+  });
+
+  test('it keeps no false certificate that comes with the block of a change', async () => {
+    const chain = new Chain();
+    const tellPast = (_peer: Uint8Array, bytes: Uint8Array): Uint8Array => {
+      const said = decodeWire(bytes);
+      const blocks = (said.kind === 'range' ? said.blocks : []).map(({ block, certificate }) => ({
+        block,
+        certificate: encodeCertificate({ ...decodeCertificate(certificate), round: 1 }),
+      }));
+      return encodeWire({ kind: 'range', blocks });
+    };
+    await changed.joining(chain, { tellPast }).begin.run();
+    expect(chain.application.changes()).toEqual(changed.application.changes());
+    chain.store.close();
   });
 });
