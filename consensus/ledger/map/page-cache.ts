@@ -26,7 +26,12 @@ export class PageCache implements PageSource {
   page(number: number, mark: number): Page {
     const young = this.#young.get(number);
     if (young !== undefined) return young;
-    const page = this.#old.get(number) ?? new Page(this, this.#store.read(number, mark));
+    const old = this.#old.get(number);
+    const found = old ?? new Page(this, this.#store.read(number, mark));
+    // Pages are read side by side into large arrays: one that stays would keep all its neighbours in memory, and uncounted.
+    const isStaying = old !== undefined || found.hasPages;
+    const isShared = found.bytes.buffer.byteLength > found.bytes.length;
+    const page = isStaying && isShared ? new Page(this, found.bytes.slice()) : found;
     this.#young.set(number, page);
     this.#bytes += page.bytes.length + OBJECTS_BYTES;
     if (this.#bytes > CACHE_BYTES_MAX / 2) {
