@@ -65,6 +65,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   '/phr/state/1.0.0': 'pseudonyms',
   '/phr/copies/1.0.0': 'nothing',
   '/phr/consensus/1.0.0': 'pseudonyms',
+  '/phr/transactions/1.0.0': 'pseudonyms',
   '/phr/directory/1.0.0': 'nothing',
   '/phr/hardening/1.0.0': 'nothing',
   '/phr/identity/1.0.0': 'nothing',
