@@ -24,6 +24,8 @@ export function Dialog(props: {
     }
     if (!props.isOpen && dialog.open) dialog.close();
   }, [props.isOpen]);
+  // One that only vanished would leave the focus nowhere: closed, it gives it back.
+  useLayoutEffect(() => () => box.current?.close(), []);
   return (
     <dialog class="dialog" ref={box} aria-labelledby="dialog-title" onClose={props.onClose}>
       {props.isOpen ? (

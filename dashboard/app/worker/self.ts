@@ -1,6 +1,5 @@
-import { fromHex, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import type { CallOptions, PhrClient } from '#node/client';
-import { ClientError } from '#node/client';
 import type { WorkerContext } from './context.ts';
 import type { Step } from './messages.ts';
 
@@ -19,9 +18,3 @@ export function selfOf(context: WorkerContext): Self {
 
 /** FHIR reference to the patient in what this browser writes: her id, which is no name. */
 export const subjectOf = ({ patient }: Self): string => `Patient/${toHex(patient)}`;
-
-/** Bytes of an id that the page named. @throws ClientError `input-invalid` */
-export function idOf(text: string): Uint8Array {
-  if (!/^[0-9a-f]{64}$/.test(text)) throw new ClientError('input-invalid', { what: 'id' });
-  return fromHex(text);
-}

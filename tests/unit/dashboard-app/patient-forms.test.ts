@@ -1,10 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  checkReading,
-  localNow,
-  typedNumber,
-  withZone,
-} from '../../../dashboard/app/pages/patient/reading-check.ts';
+import { checkReading } from '../../../dashboard/app/pages/patient/reading-check.ts';
 import { compartmentsIn, defaultShare, monthsIn } from '../../../dashboard/app/pages/parts/share-range.ts';
 import { DIASTOLIC, SYSTOLIC } from '#node/records';
 import type { SeriesReading } from '#node/records';
@@ -13,6 +8,7 @@ import { extremesOf } from '../../../dashboard/app/design/extremes.ts';
 import { axisOf, withGaps } from '../../../dashboard/app/design/plot-series.ts';
 import { plotsOf } from '../../../dashboard/app/worker/record/series.ts';
 import { loadWords } from '../../../dashboard/app/words/translate.ts';
+import { localNow, typedNumber, withZone } from '../../../dashboard/app/pages/parts/typed-values.ts';
 
 beforeAll(() => loadWords(['patient', 'clinical']));
 

@@ -3,7 +3,8 @@ import { Button, ErrorSummary, Failure, Loading, Notice, TextField } from '../..
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { t } from '../../words/translate.ts';
-import { askPasskey, hasPasskeys } from './passkey.ts';
+import { hasPasskeys } from './passkey.ts';
+import { usePasskey } from './use-passkey.ts';
 
 interface Asked {
   name: string;
@@ -16,8 +17,7 @@ function useConfirm(props: Asked) {
   const [name, setName] = useState(props.name);
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const [trouble, setTrouble] = useState<'cancelled' | 'unsupported'>();
-  const salt = useAction('account.passkey-salt');
+  const passkey = usePasskey();
   const confirm = useAction('account.confirm');
   const settle = (isSelf: boolean | undefined): void => {
     setPassphrase('');
@@ -30,18 +30,11 @@ function useConfirm(props: Asked) {
     setProblems(isMissing ? [{ field: 'current', text: t('account.confirm.missing') }] : []);
     if (!isMissing) settle(await confirm.run({ kind: 'passphrase', name, passphrase }));
   };
-  const usePasskey = async (): Promise<void> => {
+  const byPasskey = async (): Promise<void> => {
     setProblems([]);
-    const asking = await salt.run(undefined);
-    if (asking === undefined) return;
-    const outcome = await askPasskey(asking);
-    setTrouble(outcome.kind === 'done' ? undefined : outcome.kind);
-    if (outcome.kind !== 'done') return;
-    const asked = confirm.run({ kind: 'passkey', prf: outcome.prf });
-    outcome.prf.fill(0);
-    settle(await asked);
+    await passkey.ask(async (prf) => settle(await confirm.run({ kind: 'passkey', prf })));
   };
-  const error = confirm.error ?? salt.error;
+  const error = confirm.error ?? passkey.error;
   const isRunning = confirm.isRunning;
   return {
     name,
@@ -49,11 +42,11 @@ function useConfirm(props: Asked) {
     passphrase,
     setPassphrase,
     problems,
-    trouble,
+    trouble: passkey.trouble,
     error,
     isRunning,
     submit,
-    usePasskey,
+    byPasskey,
   };
 }
 
@@ -99,7 +92,7 @@ export function Confirm(props: Asked) {
           {t('account.confirm.action')}
         </Button>
         {hasPasskeys() ? (
-          <Button kind="secondary" isBusy={isRunning} onClick={() => void asked.usePasskey()}>
+          <Button kind="secondary" isBusy={isRunning} onClick={() => void asked.byPasskey()}>
             {t('account.confirm.passkey')}
           </Button>
         ) : null}

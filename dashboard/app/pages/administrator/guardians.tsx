@@ -1,6 +1,4 @@
-import { useState } from 'preact/hooks';
-import { Agreed, Button, Dialog, Failure, Page as Frame, Panel, Table } from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Agreed, Button, Page as Frame, Panel, Table } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../words/dates.ts';
@@ -9,6 +7,9 @@ import { GuardianshipTag } from '../parts/guardianship.tsx';
 import { PersonName, shortId } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { ProposeGuardian } from './propose-guardian.tsx';
+import { useQuestion } from '../../state/use-question.ts';
+import type { Asking } from '../../state/use-question.ts';
+import { Question } from '../parts/question.tsx';
 
 type Line = OutputOf<'administrator.guardianships'>['lines'][number];
 interface Asked {
@@ -19,13 +20,7 @@ interface Asked {
 /** Who acts for the institution's patients: proposed by one administrator, confirmed by another. */
 export function Page() {
   const view = useCall('administrator.guardianships', undefined);
-  const [asked, setAsked] = useState<Asked>();
-  const [height, setHeight] = useState<number>();
-  const done = (at: number): void => {
-    setAsked(undefined);
-    setHeight(at);
-    view.reload();
-  };
+  const { asked, ask, height, ...answer } = useQuestion<Asked>(view.reload);
   return (
     <Frame isWide title={t('ties.guardian.office.title')} lead={t('ties.guardian.office.lead')}>
       <Agreed height={height} />
@@ -33,13 +28,13 @@ export function Page() {
         {({ lines, patients }) => (
           <>
             <Panel title={t('ties.guardian.office.list')}>
-              <Guardianships lines={lines} onAsk={setAsked} />
+              <Guardianships lines={lines} onAsk={ask} />
             </Panel>
-            <ProposeGuardian patients={patients} onDone={done} />
+            <ProposeGuardian patients={patients} onDone={answer.onDone} />
           </>
         )}
       </Ready>
-      <Confirm asked={asked} onClose={() => setAsked(undefined)} onDone={done} />
+      {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
     </Frame>
   );
 }
@@ -119,35 +114,22 @@ function Acts({ line, onAsk }: { line: Line; onAsk: (asked: Asked) => void }) {
   );
 }
 
-function Confirm(props: { asked: Asked | undefined; onClose: () => void; onDone: (height: number) => void }) {
-  const { asked } = props;
-  const action = useAction('administrator.guardian-act');
-  if (asked === undefined) return null;
+function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
   const { act, line } = asked;
   const facts = {
     guardian: called(line.guardianName, line.guardian),
     patient: called(line.patientName, line.patient),
   };
-  const sign = async (): Promise<void> => {
-    const done = await action.run({ act, patient: line.patient, guardian: line.guardian });
-    if (done !== undefined) props.onDone(done.height);
-  };
   return (
-    <Dialog
-      isOpen
+    <Question
       title={t(`ties.guardian.office.${act}.title`)}
-      onClose={props.onClose}
-      closeLabel={t('design.cancel')}
+      call="administrator.guardian-act"
+      input={{ act, patient: line.patient, guardian: line.guardian }}
+      action={t('ties.guardian.office.sign')}
+      kind={act === 'end' ? 'danger' : 'primary'}
+      {...answer}
     >
       <p>{t(`ties.guardian.office.${act}.text`, facts)}</p>
-      {action.error === undefined ? null : <Failure error={action.error} />}
-      <Button
-        kind={act === 'end' ? 'danger' : 'primary'}
-        isBusy={action.isRunning}
-        onClick={() => void sign()}
-      >
-        {t('ties.guardian.office.sign')}
-      </Button>
-    </Dialog>
+    </Question>
   );
 }

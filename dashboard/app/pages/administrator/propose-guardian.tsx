@@ -59,7 +59,7 @@ export function ProposeGuardian({
   onDone,
 }: {
   patients: Patients;
-  onDone: (height: number) => void;
+  onDone: (done: { height: number }) => void;
 }) {
   const act = useAction('administrator.guardian-act');
   const [said, setSaid] = useState<Proposal>({ patient: '', chosen: '', number: '', until: dayAfter(365) });
@@ -74,7 +74,7 @@ export function ProposeGuardian({
     });
     if (done === undefined) return;
     setSaid({ ...said, patient: '', chosen: '', number: '' });
-    onDone(done.height);
+    onDone(done);
   };
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();

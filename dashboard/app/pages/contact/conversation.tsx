@@ -7,7 +7,7 @@ import type { CallState } from '../../state/use-call.ts';
 import { call } from '../../worker/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { personText } from '../doctor/names.ts';
+import { personText } from '../parts/names.ts';
 import { placeOf } from '../record/place.ts';
 import { RecordReady } from '../record/record-ready.tsx';
 import { Ready } from '../parts/ready.tsx';

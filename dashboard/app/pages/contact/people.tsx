@@ -4,7 +4,7 @@ import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { personText } from '../doctor/names.ts';
+import { personText } from '../parts/names.ts';
 import { Ready } from '../parts/ready.tsx';
 
 type Line = OutputOf<'contact.people'>[number];

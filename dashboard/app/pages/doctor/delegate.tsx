@@ -16,13 +16,13 @@ import { navigate, query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientLine } from '../../worker/doctor/patients.ts';
-import type { Recipient } from '../../worker/patient/sharing.ts';
+import type { Recipient } from '../../worker/record/recipients.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { defaultShare } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
 import { recipientText, shareInputOf, shareSteps } from '../parts/share-steps.tsx';
-import { patientText } from './names.ts';
+import { patientText } from '../parts/names.ts';
 
 interface Values extends ShareValues {
   patient: string;

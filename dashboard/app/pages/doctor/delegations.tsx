@@ -1,31 +1,18 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
-import {
-  Agreed,
-  Button,
-  Data,
-  Dialog,
-  Empty,
-  Failure,
-  Link,
-  Page as Frame,
-  Panel,
-  Tag,
-  Time,
-} from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Agreed, Button, Data, Empty, Link, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { Delegation } from '../../worker/doctor/delegations.ts';
 import { categoryNames, purposeName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
-import { personText } from './names.ts';
+import { personText } from '../parts/names.ts';
+import { useQuestion } from '../../state/use-question.ts';
+import { TakeBack } from '../parts/take-back.tsx';
 
 /** What this doctor shares of her patients, and the way to end it. */
 export function Page() {
   const state = useCall('doctor.delegations', undefined);
-  const [ending, setEnding] = useState<Delegation>();
-  const [height, setHeight] = useState<number>();
+  const { asked, ask, height, ...answer } = useQuestion<Delegation>(state.reload);
   return (
     <Frame
       title={t('doctor.delegations.title')}
@@ -37,7 +24,7 @@ export function Page() {
         </Link>
       }
     >
-      <Agreed height={height} />
+      <Agreed height={height} what={t('patient.sharing.revoked')} />
       <Ready state={state}>
         {(all) =>
           all.length === 0 ? (
@@ -49,7 +36,7 @@ export function Page() {
               <List
                 title={t('doctor.delegations.running')}
                 delegations={all.filter((one) => one.state === 'running')}
-                onEnd={setEnding}
+                onEnd={ask}
               />
               <List
                 title={t('doctor.delegations.past')}
@@ -59,14 +46,14 @@ export function Page() {
           )
         }
       </Ready>
-      <RevokeDialog
-        delegation={ending}
-        onClose={(done) => {
-          setEnding(undefined);
-          setHeight(done);
-          if (done !== undefined) state.reload();
-        }}
-      />
+      {asked === undefined ? null : (
+        <TakeBack
+          name={personText(asked.delegateName, asked.delegate)}
+          call="doctor.revoke"
+          input={{ patient: asked.patient, grant: asked.id }}
+          {...answer}
+        />
+      )}
     </Frame>
   );
 }
@@ -127,33 +114,4 @@ function Line({ one, onEnd }: { one: Delegation; onEnd: ((delegation: Delegation
 export function StateTag({ state }: { state: Delegation['state'] }) {
   if (state === 'running') return <Tag tone="good">{t('doctor.delegations.state.running')}</Tag>;
   return <Tag>{state === 'over' ? t('patient.sharing.state.over') : t('patient.sharing.state.revoked')}</Tag>;
-}
-
-function RevokeDialog(props: { delegation: Delegation | undefined; onClose: (height?: number) => void }) {
-  const revoke = useAction('doctor.revoke');
-  const { delegation } = props;
-  const run = async (): Promise<void> => {
-    if (delegation === undefined) return;
-    const done = await revoke.run({ patient: delegation.patient, grant: delegation.id });
-    if (done !== undefined) props.onClose(done.height);
-  };
-  return (
-    <Dialog
-      title={t('patient.sharing.revoke.title', {
-        name: delegation === undefined ? '' : personText(delegation.delegateName, delegation.delegate),
-      })}
-      isOpen={delegation !== undefined}
-      onClose={() => props.onClose()}
-      closeLabel={t('design.cancel')}
-    >
-      <p>{t('patient.sharing.revoke.does')}</p>
-      <p>{t('patient.sharing.revoke.not')}</p>
-      {revoke.error === undefined ? null : <Failure error={revoke.error} />}
-      <div class="actions">
-        <Button kind="danger" isBusy={revoke.isRunning} onClick={() => void run()}>
-          {t('patient.sharing.revoke')}
-        </Button>
-      </div>
-    </Dialog>
-  );
 }

@@ -29,7 +29,7 @@ import { SummarySheet } from '../parts/summary-sheet.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { ReasonText } from '../parts/reason-text.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
-import { personText } from './names.ts';
+import { personText } from '../parts/names.ts';
 import { OpenedShare } from './opened-share.tsx';
 
 /** Asking for access without the patient's consent: a reason, a second person, an end, a review. */

@@ -29,7 +29,7 @@ import { Plots } from '../parts/measured.tsx';
 import { Results } from '../parts/results.tsx';
 import { monthsText } from '../parts/share-period.ts';
 import { FoundRecords, NewestFound } from './found-records.tsx';
-import { patientText, personText } from './names.ts';
+import { patientText, personText } from '../parts/names.ts';
 import { OpenedShare } from './opened-share.tsx';
 
 /** Records of somebody else's patient: found by proof, opened through the institutions, each opening with a receipt. */

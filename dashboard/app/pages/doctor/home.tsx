@@ -19,7 +19,7 @@ import type { WorkLine } from '../../worker/doctor/work-list.ts';
 import { categoryNames } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
-import { patientText } from './names.ts';
+import { patientText } from '../parts/names.ts';
 
 /** What needs the doctor today. */
 export function Page() {

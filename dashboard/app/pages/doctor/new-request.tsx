@@ -7,7 +7,7 @@ import type { AskedPerson } from '../../worker/doctor/requests.ts';
 import { t } from '../../words/translate.ts';
 import { KeptForm } from '../parts/kept-form.tsx';
 import { Ready } from '../parts/ready.tsx';
-import { personText } from './names.ts';
+import { personText } from '../parts/names.ts';
 import { PatientChoice } from './patient-choice.tsx';
 
 /** Asks a patient, or a doctor in charge of her, to share something. */

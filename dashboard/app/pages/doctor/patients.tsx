@@ -20,7 +20,7 @@ import { said } from '../../words/reading/said.ts';
 import { isNamed } from '../../words/name-match.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
-import { patientText } from './names.ts';
+import { patientText } from '../parts/names.ts';
 
 /** Everybody this doctor is or was in charge of. */
 export function Page() {

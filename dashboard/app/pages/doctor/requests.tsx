@@ -21,14 +21,15 @@ import { t } from '../../words/translate.ts';
 import { More, STEP } from '../parts/more.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { statusText } from '../parts/request-status.ts';
-import { personText } from './names.ts';
+import { personText } from '../parts/names.ts';
+import { useQuestion } from '../../state/use-question.ts';
+import type { Asking } from '../../state/use-question.ts';
 
 /** What others ask of this doctor, and what she asked of others. */
 export function Page() {
   const [limit, setLimit] = useState(STEP);
   const state = useCall('doctor.requests', { limit });
-  const [refusing, setRefusing] = useState<DoctorRequest>();
-  const [height, setHeight] = useState<number>();
+  const { asked, ask, height, ...answer } = useQuestion<DoctorRequest>(state.reload);
   return (
     <Frame
       title={t('doctor.requests.title')}
@@ -48,7 +49,7 @@ export function Page() {
               title={t('doctor.requests.to-me')}
               empty={t('doctor.requests.to-me.none')}
               requests={requests.filter(({ direction }) => direction === 'to-me')}
-              onRefuse={setRefusing}
+              onRefuse={ask}
             />
             <List
               title={t('doctor.requests.from-me')}
@@ -59,14 +60,7 @@ export function Page() {
           </>
         )}
       </Ready>
-      <Refuse
-        request={refusing}
-        onClose={(done) => {
-          setRefusing(undefined);
-          setHeight(done);
-          if (done !== undefined) state.reload();
-        }}
-      />
+      {asked === undefined ? null : <Refuse request={asked} {...answer} />}
     </Frame>
   );
 }
@@ -155,23 +149,21 @@ function Line({
   );
 }
 
-function Refuse(props: { request: DoctorRequest | undefined; onClose: (height?: number) => void }) {
+function Refuse(props: Pick<Asking<never>, 'onClose' | 'onDone'> & { request: DoctorRequest }) {
   const [reason, setReason] = useState('');
   const [isMissing, setMissing] = useState(false);
   const refuse = useAction('doctor.refuse-request');
   const run = async (): Promise<void> => {
     setMissing(reason.trim() === '');
-    if (reason.trim() === '' || props.request === undefined) return;
+    if (reason.trim() === '') return;
     const done = await refuse.run({ id: props.request.id, reason });
-    if (done === undefined) return;
-    setReason('');
-    props.onClose(done.height);
+    if (done !== undefined) props.onDone(done);
   };
   return (
     <Dialog
       title={t('doctor.requests.refuse.title')}
-      isOpen={props.request !== undefined}
-      onClose={() => props.onClose()}
+      isOpen
+      onClose={props.onClose}
       closeLabel={t('design.cancel')}
     >
       <TextArea

@@ -1,6 +1,6 @@
 import { pagesOf } from '../../router/routes.ts';
 import type { Route } from '../../router/routes.ts';
-import { entryForm, messages, nodeView, record, series } from '../patient/routes.ts';
+import { entryForm, messages, nodeView, record, series } from '../record/routes.ts';
 
 /** A record looks the same to whoever may read it: its words are those of the patient's own pages. */
 const page = pagesOf('doctor', ['clinical', 'reading', 'patient']);

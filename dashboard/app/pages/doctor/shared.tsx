@@ -7,7 +7,7 @@ import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { StateTag } from './delegations.tsx';
-import { patientText, personText } from './names.ts';
+import { patientText, personText } from '../parts/names.ts';
 
 /** What others share with this doctor, under which condition and until when. */
 export function Page() {

@@ -5,7 +5,7 @@ import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { localNow, typedNumber, withZone } from '../patient/reading-check.ts';
+import { localNow, typedNumber, withZone } from './typed-values.ts';
 import { KeptForm } from './kept-form.tsx';
 import { Ready } from './ready.tsx';
 

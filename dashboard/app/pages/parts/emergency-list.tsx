@@ -1,22 +1,11 @@
 import './parts.css';
-import { useState } from 'preact/hooks';
-import {
-  Agreed,
-  Button,
-  Data,
-  Dialog,
-  Empty,
-  Failure,
-  Panel,
-  Summary,
-  Tag,
-  Time,
-} from '../../design/index.ts';
+import { Agreed, Button, Data, Empty, Panel, Summary, Tag, Time } from '../../design/index.ts';
 import type { SummaryRow, Tone } from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { PersonName } from './person-name.tsx';
+import { useQuestion } from '../../state/use-question.ts';
+import { Question } from './question.tsx';
 
 type Line = OutputOf<'administrator.emergencies'>['lines'][number];
 type Act = 'countersign' | 'end' | 'justified' | 'not-justified';
@@ -35,9 +24,7 @@ export function EmergencyList(props: {
   onDone: () => void;
 }) {
   const { lines, onDone } = props;
-  const [asked, setAsked] = useState<{ line: Line; act: Act }>();
-  const [height, setHeight] = useState<number>();
-  const act = useAction(props.action);
+  const { asked, ask, height, ...answer } = useQuestion<{ line: Line; act: Act }>(onDone);
   if (lines.length === 0) {
     return (
       <Empty title={t('administrator.emergencies.empty')}>
@@ -45,41 +32,25 @@ export function EmergencyList(props: {
       </Empty>
     );
   }
-  const run = ({ line, act: what }: { line: Line; act: Act }): void => {
-    void act.run({ id: line.id, act: what }).then((done) => {
-      if (done === undefined) return;
-      setAsked(undefined);
-      setHeight(done.height);
-      onDone();
-    });
-  };
   return (
     <>
       <Agreed height={height} />
       <div class="stack">
         {lines.map((line) => (
-          <One key={line.id} line={line} onAsk={(what) => setAsked({ line, act: what })} />
+          <One key={line.id} line={line} onAsk={(what) => ask({ line, act: what })} />
         ))}
       </div>
       {asked === undefined ? null : (
-        <Dialog
-          isOpen
+        <Question
           title={t(`administrator.emergency.${asked.act}.title`)}
-          onClose={() => setAsked(undefined)}
-          closeLabel={t('design.cancel')}
+          call={props.action}
+          input={{ id: asked.line.id, act: asked.act }}
+          action={t(`administrator.emergency.${asked.act}`)}
+          kind={asked.act === 'end' || asked.act === 'not-justified' ? 'danger' : 'primary'}
+          {...answer}
         >
           <p>{t(`administrator.emergency.${asked.act}.text`)}</p>
-          {act.error === undefined ? null : <Failure error={act.error} />}
-          <div class="actions">
-            <Button
-              kind={asked.act === 'end' || asked.act === 'not-justified' ? 'danger' : 'primary'}
-              isBusy={act.isRunning}
-              onClick={() => run(asked)}
-            >
-              {t(`administrator.emergency.${asked.act}`)}
-            </Button>
-          </div>
-        </Dialog>
+        </Question>
       )}
     </>
   );

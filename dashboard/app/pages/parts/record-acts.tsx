@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
-import { Agreed, Button, Dialog, Failure, Link, Progress } from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Agreed, Button, Link } from '../../design/index.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import type { ReadView } from '../../worker/record/read.ts';
 import { t } from '../../words/translate.ts';
+import { Question } from './question.tsx';
 
 /** Types that a form can correct. */
 const FORMS: Readonly<Record<string, string>> = {
@@ -55,31 +55,27 @@ function Act(props: {
 }) {
   const { call, words, place, onDone } = props;
   const [isAsked, setAsked] = useState(false);
-  const act = useAction(call);
-  const run = async (): Promise<void> => {
-    const done = await act.run(place);
-    if (done === undefined) return;
-    setAsked(false);
-    onDone(done.height);
-  };
   return (
     <>
       <Button kind="quiet" onClick={() => setAsked(true)}>
         {t(words)}
       </Button>
-      <Dialog
-        isOpen={isAsked}
-        title={t(`${words}.title`)}
-        onClose={() => setAsked(false)}
-        closeLabel={t('entry.keep')}
-      >
-        <p>{t(`${words}.text`)}</p>
-        {act.isRunning ? <Progress step={act.step} label={t('design.commit.waiting')} /> : null}
-        {act.error === undefined ? null : <Failure error={act.error} />}
-        <Button kind="danger" isBusy={act.isRunning} onClick={() => void run()}>
-          {t(words)}
-        </Button>
-      </Dialog>
+      {isAsked ? (
+        <Question
+          title={t(`${words}.title`)}
+          call={call}
+          input={place}
+          action={t(words)}
+          closeLabel={t('entry.keep')}
+          onClose={() => setAsked(false)}
+          onDone={({ height }) => {
+            setAsked(false);
+            onDone(height);
+          }}
+        >
+          <p>{t(`${words}.text`)}</p>
+        </Question>
+      ) : null}
     </>
   );
 }

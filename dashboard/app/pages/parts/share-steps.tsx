@@ -1,6 +1,6 @@
 import { CheckboxesField, DateField, RadiosField, SelectField, TextArea } from '../../design/index.ts';
 import type { Problem, Step } from '../../design/index.ts';
-import type { Recipient } from '../../worker/patient/sharing.ts';
+import type { Recipient } from '../../worker/record/recipients.ts';
 import { dateText, writtenDayText } from '../../words/dates.ts';
 import { categoryName, categoryNames, purposeName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';

@@ -4,8 +4,9 @@ import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AccessLine } from '../../worker/patient/audit.ts';
 import { t } from '../../words/translate.ts';
-import { actorText, actText, whoText } from '../parts/acts.ts';
+import { actorText, actText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
+import { personText } from '../parts/names.ts';
 
 interface LineView {
   line: AccessLine;
@@ -36,7 +37,7 @@ function Line({ line, signers, blockHash }: LineView) {
             { label: t('patient.line.who'), value: <Data>{actorText(line)}</Data> },
             ...(line.subject === ''
               ? []
-              : [{ label: t('patient.line.whom'), value: whoText(line.subjectName, line.subject, false) }]),
+              : [{ label: t('patient.line.whom'), value: personText(line.subjectName, line.subject) }]),
             { label: t('patient.line.when'), value: <Time atMs={line.timeMs} withSeconds /> },
             { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${line.certainty}`) },
             ...(line.records.length === 0

@@ -18,8 +18,9 @@ import { useCall } from '../../state/use-call.ts';
 import type { AccessLine, RefusalLine } from '../../worker/patient/audit.ts';
 import { minuteText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
-import { actText, hasSeen, whoText } from '../parts/acts.ts';
+import { actText, hasSeen } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
+import { personText } from '../parts/names.ts';
 
 type Filter = 'seen' | 'others' | 'all';
 
@@ -153,7 +154,7 @@ function Refused({ refusals }: { refusals: readonly RefusalLine[] }) {
         {refusals.map(({ delegate, delegateName, code, count, lastMs }) => (
           <li key={`${delegate}/${code}/${lastMs}`}>
             {t('patient.accesses.refused.line', {
-              name: whoText(delegateName, delegate, false),
+              name: personText(delegateName, delegate),
               count,
               time: minuteText(lastMs),
               code,

@@ -3,7 +3,7 @@ import { Button, DateField, ErrorSummary, FileField, TextField } from '../../des
 import type { Problem } from '../../design/index.ts';
 import { startUpload } from '../../state/uploads.ts';
 import { t } from '../../words/translate.ts';
-import { localNow } from './reading-check.ts';
+import { localNow } from '../parts/typed-values.ts';
 import { UploadList } from './upload-list.tsx';
 
 /** What FHIR can name. */

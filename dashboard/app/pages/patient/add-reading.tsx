@@ -5,8 +5,9 @@ import type { Written } from '../../worker/record/writing.ts';
 import { signName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
 import { KeptForm } from '../parts/kept-form.tsx';
-import { checkReading, localNow, MEASURES, typedNumber, withZone } from './reading-check.ts';
+import { checkReading, MEASURES } from './reading-check.ts';
 import type { ReadingForm } from './reading-check.ts';
+import { localNow, typedNumber, withZone } from '../parts/typed-values.ts';
 
 export function AddReading() {
   const [form, setForm] = useState<ReadingForm>(() => ({

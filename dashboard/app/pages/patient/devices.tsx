@@ -1,18 +1,5 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
-import {
-  Agreed,
-  Button,
-  Data,
-  Dialog,
-  Empty,
-  Failure,
-  Page as Frame,
-  Panel,
-  Progress,
-  Tag,
-} from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Agreed, Button, Data, Empty, Page as Frame, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DeviceLine } from '../../worker/patient/devices.ts';
 import { categoryNames } from '../../words/clinical/names.ts';
@@ -21,14 +8,15 @@ import { t } from '../../words/translate.ts';
 import { EnrolDevice } from './enrol-device.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { monthsText } from '../parts/share-period.ts';
+import { useQuestion } from '../../state/use-question.ts';
+import { Question } from '../parts/question.tsx';
 
 export function Page() {
   const state = useCall('patient.devices', undefined);
-  const [asked, setAsked] = useState<string>();
-  const [revokedHeight, setRevokedHeight] = useState<number>();
+  const { asked, ask, height, ...answer } = useQuestion<string>(state.reload);
   return (
     <Frame title={t('patient.devices.title')} lead={t('patient.devices.lead')}>
-      <Agreed height={revokedHeight} />
+      <Agreed height={height} />
       <Ready state={state}>
         {(devices) => (
           <Panel title={t('patient.devices.list')}>
@@ -39,7 +27,7 @@ export function Page() {
             ) : (
               <ul class="lines">
                 {devices.map((device) => (
-                  <Device key={device.id} device={device} onRevoke={() => setAsked(device.id)} />
+                  <Device key={device.id} device={device} onRevoke={() => ask(device.id)} />
                 ))}
               </ul>
             )}
@@ -47,15 +35,17 @@ export function Page() {
         )}
       </Ready>
       <EnrolDevice onDone={state.reload} />
-      <Revoke
-        device={asked}
-        onClose={() => setAsked(undefined)}
-        onDone={(height) => {
-          setAsked(undefined);
-          setRevokedHeight(height);
-          state.reload();
-        }}
-      />
+      {asked === undefined ? null : (
+        <Question
+          title={t('patient.devices.revoke.title')}
+          call="patient.revoke-device"
+          input={{ device: asked }}
+          action={t('patient.devices.revoke')}
+          {...answer}
+        >
+          <p>{t('patient.devices.revoke.does')}</p>
+        </Question>
+      )}
     </Frame>
   );
 }
@@ -94,36 +84,5 @@ function Device({ device, onRevoke }: { device: DeviceLine; onRevoke: () => void
         </span>
       ) : null}
     </li>
-  );
-}
-
-function Revoke({
-  device,
-  onClose,
-  onDone,
-}: {
-  device: string | undefined;
-  onClose: () => void;
-  onDone: (height: number) => void;
-}) {
-  const revoke = useAction('patient.revoke-device');
-  const act = async (): Promise<void> => {
-    const done = device === undefined ? undefined : await revoke.run({ device });
-    if (done !== undefined) onDone(done.height);
-  };
-  return (
-    <Dialog
-      title={t('patient.devices.revoke.title')}
-      isOpen={device !== undefined}
-      onClose={onClose}
-      closeLabel={t('design.cancel')}
-    >
-      <p>{t('patient.devices.revoke.does')}</p>
-      {revoke.isRunning ? <Progress step={revoke.step} label={t('design.commit.waiting')} /> : null}
-      {revoke.error === undefined ? null : <Failure error={revoke.error} />}
-      <Button kind="danger" isBusy={revoke.isRunning} onClick={() => void act()}>
-        {t('patient.devices.revoke')}
-      </Button>
-    </Dialog>
   );
 }

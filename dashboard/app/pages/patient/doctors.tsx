@@ -1,23 +1,14 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
-import {
-  Button,
-  Data,
-  Dialog,
-  Empty,
-  Failure,
-  Agreed,
-  Page as Frame,
-  Panel,
-  Progress,
-} from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Button, Data, Empty, Agreed, Page as Frame, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorLine } from '../../worker/patient/care.ts';
 import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
-import { whoText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
+import { useQuestion } from '../../state/use-question.ts';
+import type { Asking } from '../../state/use-question.ts';
+import { Question } from '../parts/question.tsx';
+import { personText } from '../parts/names.ts';
 
 interface Asked {
   act: 'accept' | 'end';
@@ -33,13 +24,7 @@ const GROUPS = [
 
 export function Page() {
   const state = useCall('patient.doctors', undefined);
-  const [asked, setAsked] = useState<Asked>();
-  const [height, setHeight] = useState<number>();
-  const done = (at: number): void => {
-    setAsked(undefined);
-    setHeight(at);
-    state.reload();
-  };
+  const { asked, ask, height, ...answer } = useQuestion<Asked>(state.reload);
   return (
     <Frame title={t('patient.doctors.title')} lead={t('patient.doctors.lead')}>
       <Agreed height={height} what={t('patient.doctors.done')} />
@@ -56,14 +41,14 @@ export function Page() {
                   key={status}
                   title={t(title)}
                   doctors={doctors.filter((doctor) => doctor.status === status)}
-                  onAsk={setAsked}
+                  onAsk={ask}
                 />
               ))}
             </>
           )
         }
       </Ready>
-      <Confirm asked={asked} onClose={() => setAsked(undefined)} onDone={done} />
+      {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
     </Frame>
   );
 }
@@ -83,7 +68,7 @@ function Group(props: { title: string; doctors: readonly DoctorLine[]; onAsk: (a
 
 function Doctor({ doctor, onAsk }: { doctor: DoctorLine; onAsk: (asked: Asked) => void }) {
   const { status, speciality, home } = doctor;
-  const name = whoText(doctor.name, doctor.id, false);
+  const name = personText(doctor.name, doctor.id);
   return (
     <li>
       <span class="line-title">{name}</span>
@@ -120,40 +105,26 @@ const acceptText = ({ isOutdated }: DoctorLine): string =>
 const endText = (status: DoctorLine['status']): string =>
   t(status === 'proposed' ? 'patient.doctors.decline' : 'patient.doctors.end');
 
-function Confirm(props: { asked: Asked | undefined; onClose: () => void; onDone: (height: number) => void }) {
-  const { asked } = props;
-  const accept = useAction('patient.accept-doctor');
-  const end = useAction('patient.end-doctor');
-  const action = asked?.act === 'accept' ? accept : end;
-  const name = asked === undefined ? '' : whoText(asked.doctor.name, asked.doctor.id, false);
-  const act = async (): Promise<void> => {
-    if (asked === undefined) return;
-    const done = await action.run({ doctor: asked.doctor.id });
-    if (done !== undefined) props.onDone(done.height);
-  };
-  const isAccept = asked?.act === 'accept';
+function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
+  const { act, doctor } = asked;
+  const isAccept = act === 'accept';
   return (
-    <Dialog
-      title={titleText(asked, name)}
-      isOpen={asked !== undefined}
-      onClose={props.onClose}
-      closeLabel={t('design.cancel')}
+    <Question
+      title={titleText(asked, personText(doctor.name, doctor.id))}
+      call={isAccept ? 'patient.accept-doctor' : 'patient.end-doctor'}
+      input={{ doctor: doctor.id }}
+      action={isAccept ? acceptText(doctor) : endText(doctor.status)}
+      kind={isAccept ? 'primary' : 'danger'}
+      {...answer}
     >
       <p>{t(isAccept ? 'patient.doctors.accept.does' : 'patient.doctors.end.does')}</p>
       {isAccept ? null : <p>{t('patient.doctors.end.not')}</p>}
-      {action.isRunning ? <Progress step={action.step} label={t('design.commit.waiting')} /> : null}
-      {action.error === undefined ? null : <Failure error={action.error} />}
-      <Button kind={isAccept ? 'primary' : 'danger'} isBusy={action.isRunning} onClick={() => void act()}>
-        {isAccept && asked !== undefined
-          ? acceptText(asked.doctor)
-          : endText(asked?.doctor.status ?? 'active')}
-      </Button>
-    </Dialog>
+    </Question>
   );
 }
 
-function titleText(asked: Asked | undefined, name: string): string {
-  if (asked?.act !== 'accept') return t('patient.doctors.end.title', { name });
+function titleText(asked: Asked, name: string): string {
+  if (asked.act !== 'accept') return t('patient.doctors.end.title', { name });
   return t(asked.doctor.isOutdated ? 'patient.doctors.again.title' : 'patient.doctors.accept.title', {
     name,
   });

@@ -8,9 +8,9 @@ import { dateText } from '../../words/dates.ts';
 import { purposeName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
 import { SummarySheet } from '../parts/summary-sheet.tsx';
-import { whoText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
 import { ReasonText } from '../parts/reason-text.tsx';
+import { personText } from '../parts/names.ts';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 const VERDICTS = ['justified', 'not-justified'] as const;
@@ -121,7 +121,7 @@ function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void })
       <ul class="lines">
         {view.accesses.map(({ id, doctorName, reason, text, phase, verdict, mayReview, timeMs }) => (
           <li key={id}>
-            <span class="line-title">{whoText(doctorName, id, false)}</span>
+            <span class="line-title">{personText(doctorName, id)}</span>
             <span class="line-facts">
               <Time atMs={timeMs} />
               <span>{purposeName(reason)}</span>

@@ -1,6 +1,5 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
-import { Agreed, Button, Dialog, Failure, Link, Page as Frame, Panel, Progress } from '../../design/index.ts';
+import { Agreed, Button, Failure, Link, Page as Frame, Panel, Progress } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -9,6 +8,9 @@ import { t } from '../../words/translate.ts';
 import { GuardianshipTag, untilText } from '../parts/guardianship.tsx';
 import { PersonName, shortId } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
+import { useQuestion } from '../../state/use-question.ts';
+import type { Asking } from '../../state/use-question.ts';
+import { Question } from '../parts/question.tsx';
 
 type View = OutputOf<'patient.guardians'>;
 type Guardian = View['guardians'][number];
@@ -18,25 +20,19 @@ type Asked = { act: 'decline'; guardian: string } | { act: 'lay-down'; patient: 
 /** Who may act for me, and for whom I may act. */
 export function Page() {
   const state = useCall('patient.guardians', undefined);
-  const [asked, setAsked] = useState<Asked>();
-  const [height, setHeight] = useState<number>();
-  const done = (at: number): void => {
-    setAsked(undefined);
-    setHeight(at);
-    state.reload();
-  };
+  const { asked, ask, height, ...answer } = useQuestion<Asked>(state.reload);
   return (
     <Frame title={t('ties.guardian.title')} lead={t('ties.guardian.lead')}>
       <Agreed height={height} />
       <Ready state={state}>
         {({ guardians, wards }) => (
           <>
-            <Mine guardians={guardians} onAsk={setAsked} onDone={done} />
-            <Wards wards={wards} onAsk={setAsked} />
+            <Mine guardians={guardians} onAsk={ask} onDone={answer.onDone} />
+            <Wards wards={wards} onAsk={ask} />
           </>
         )}
       </Ready>
-      <Confirm asked={asked} onClose={() => setAsked(undefined)} onDone={done} />
+      {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
     </Frame>
   );
 }
@@ -52,7 +48,7 @@ const faultOf = ({ state, keys }: Guardian): 'none' | 'older' | 'left' =>
 function Mine(props: {
   guardians: readonly Guardian[];
   onAsk: (asked: Asked) => void;
-  onDone: (height: number) => void;
+  onDone: Asking<Asked>['onDone'];
 }) {
   const { guardians } = props;
   return (
@@ -101,11 +97,11 @@ function Facts({ line }: { line: Guardian | Ward }) {
   );
 }
 
-function Seal({ onDone }: { onDone: (height: number) => void }) {
+function Seal({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
   const seal = useAction('patient.seal-guardians');
   const act = async (): Promise<void> => {
     const done = await seal.run();
-    if (done !== undefined) onDone(done.height);
+    if (done !== undefined) onDone(done);
   };
   return (
     <>
@@ -157,31 +153,17 @@ function Wards({ wards, onAsk }: { wards: readonly Ward[]; onAsk: (asked: Asked)
   );
 }
 
-function Confirm(props: { asked: Asked | undefined; onClose: () => void; onDone: (height: number) => void }) {
-  const { asked } = props;
-  const decline = useAction('patient.decline-guardian');
-  const layDown = useAction('patient.end-ward');
-  if (asked === undefined) return null;
-  const action = asked.act === 'decline' ? decline : layDown;
-  const act = async (): Promise<void> => {
-    const done =
-      asked.act === 'decline'
-        ? await decline.run({ guardian: asked.guardian })
-        : await layDown.run({ patient: asked.patient });
-    if (done !== undefined) props.onDone(done.height);
-  };
+function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
+  const { act, ...input } = asked;
   return (
-    <Dialog
-      isOpen
-      title={t(`ties.guardian.${asked.act}.title`)}
-      onClose={props.onClose}
-      closeLabel={t('design.cancel')}
+    <Question
+      title={t(`ties.guardian.${act}.title`)}
+      call={act === 'decline' ? 'patient.decline-guardian' : 'patient.end-ward'}
+      input={input}
+      action={t(`ties.guardian.${act}.action`)}
+      {...answer}
     >
-      <p>{t(`ties.guardian.${asked.act}.text`)}</p>
-      {action.error === undefined ? null : <Failure error={action.error} />}
-      <Button kind="danger" isBusy={action.isRunning} onClick={() => void act()}>
-        {t(`ties.guardian.${asked.act}.action`)}
-      </Button>
-    </Dialog>
+      <p>{t(`ties.guardian.${act}.text`)}</p>
+    </Question>
   );
 }

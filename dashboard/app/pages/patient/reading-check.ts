@@ -1,6 +1,7 @@
 import type { Problem } from '../../design/index.ts';
 import { signName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
+import { typedNumber } from '../parts/typed-values.ts';
 
 /** What a person can type in: LOINC code, unit as people write it, and what a body can have. */
 export const MEASURES = [
@@ -24,15 +25,6 @@ export interface ReadingForm {
   when: string;
 }
 
-/** A number as it is typed: with a point or a comma, Latin or Arabic-Indic digits. */
-export function typedNumber(text: string): number {
-  const latin = text
-    .trim()
-    .replaceAll(/[٠-٩]/g, (digit) => String('٠١٢٣٤٥٦٧٨٩'.indexOf(digit)))
-    .replace(/[,٫]/, '.');
-  return /^\d{1,6}(\.\d{1,4})?$/.test(latin) ? Number(latin) : Number.NaN;
-}
-
 export function checkReading(form: ReadingForm, nowMs: number): Problem[] {
   const measure = MEASURES.find(({ code }) => code === form.code) ?? MEASURES[0];
   const isPressure = form.code === '85354-9';
@@ -53,16 +45,4 @@ export function checkReading(form: ReadingForm, nowMs: number): Problem[] {
       ? [{ field: 'when', text: t('patient.reading.wrong.when') }]
       : []),
   ];
-}
-
-/** A moment of a `datetime-local` box with the zone of this browser: `2026-11-22T10:30:00+01:00`. */
-export function withZone(local: string): string {
-  const offset = -new Date(local).getTimezoneOffset();
-  const two = (value: number): string => String(Math.trunc(Math.abs(value))).padStart(2, '0');
-  return `${local}${local.length === 16 ? ':00' : ''}${offset < 0 ? '-' : '+'}${two(offset / 60)}:${two(offset % 60)}`;
-}
-
-/** Now, as a `datetime-local` box takes it. */
-export function localNow(nowMs: number): string {
-  return new Date(nowMs - new Date(nowMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 }

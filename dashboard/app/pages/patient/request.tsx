@@ -7,9 +7,9 @@ import { useCall } from '../../state/use-call.ts';
 import type { RequestLine } from '../../worker/patient/sharing.ts';
 import { t } from '../../words/translate.ts';
 import { KeptForm } from '../parts/kept-form.tsx';
-import { whoText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
 import { statusText } from '../parts/request-status.ts';
+import { personText } from '../parts/names.ts';
 
 type RequestView = RequestLine & { message: string; speciality: string };
 
@@ -50,7 +50,7 @@ function Facts({ request }: { request: RequestView }) {
             label: t('patient.request.from'),
             value: (
               <Data>
-                {[whoText(fromName, from, false), speciality, home].filter((part) => part !== '').join(', ')}
+                {[personText(fromName, from), speciality, home].filter((part) => part !== '').join(', ')}
               </Data>
             ),
           },

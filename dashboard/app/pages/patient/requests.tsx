@@ -6,9 +6,9 @@ import type { RequestLine } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { More, STEP } from '../parts/more.tsx';
-import { whoText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
 import { statusText } from '../parts/request-status.ts';
+import { personText } from '../parts/names.ts';
 
 export function Page() {
   const [limit, setLimit] = useState(STEP);
@@ -50,7 +50,7 @@ function Group({ title, requests }: { title: string; requests: readonly RequestL
         {requests.map((request) => (
           <li key={request.id}>
             <a class="line-title" href={`/patient/requests/${request.id}`}>
-              {whoText(request.fromName, request.from, false)}
+              {personText(request.fromName, request.from)}
             </a>
             <span class="line-facts">
               <span>{request.home}</span>

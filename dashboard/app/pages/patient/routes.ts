@@ -1,5 +1,6 @@
 import { pagesOf } from '../../router/routes.ts';
 import type { Route } from '../../router/routes.ts';
+import { entryForm, messages, nodeView, record, series } from '../record/routes.ts';
 
 const page = pagesOf('patient', ['clinical', 'reading']);
 /** What can be written into as well. */
@@ -7,32 +8,16 @@ const written = pagesOf('patient', ['clinical', 'reading', 'entry']);
 /** Guardians, and the record in one's care. */
 const inCare = pagesOf('patient', ['clinical', 'reading', 'entry', 'ties']);
 
-/** What anybody opens of a record that she may read. */
-export const record = () => import('../record/record.tsx');
-export const nodeView = () => import('../record/node-view.tsx');
-export const series = () => import('../record/series.tsx');
-
-/** Messages are the same pages for both who write them. */
-export const messages = () => import('../contact/messages.tsx');
-
-/** A form for an allergy, a condition or a medicine. */
-export const entryForm = (path: string, role: 'patient' | 'doctor'): Route =>
-  pagesOf(role, ['clinical', 'reading'])(
-    `${path}/entries/:kind`,
-    'entry.title',
-    () => import('../parts/entry-page.tsx'),
-  );
-
 export const patientRoutes: Route[] = [
   {
     ...pagesOf('patient', ['clinical'])('', 'patient.home.title', () => import('./home.tsx'), 1),
     section: 'patient-home',
   },
   page('/records', 'patient.records.title', () => import('./timeline.tsx'), 2),
-  written('/records/:id', 'patient.record.title', () => import('../record/record.tsx')),
-  page('/records/:id/node', 'patient.node.title', () => import('../record/node-view.tsx')),
+  written('/records/:id', 'patient.record.title', record),
+  page('/records/:id/node', 'patient.node.title', nodeView),
   pagesOf('patient', ['sealed', 'patient'])('/sealed', 'sealed.title', () => import('./sealed.tsx')),
-  page('/series/:code', 'patient.series.title', () => import('../record/series.tsx')),
+  page('/series/:code', 'patient.series.title', series),
   page('/messages', 'patient.messages.title', messages, 2),
   page('/messages/:person', 'patient.messages.title', messages),
   written('/add', 'patient.add.title', () => import('./add.tsx'), 3),

@@ -19,8 +19,8 @@ import { useCall } from '../../state/use-call.ts';
 import type { SealedView } from '../../worker/patient/sealed.ts';
 import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
-import { whoText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
+import { personText } from '../parts/names.ts';
 
 type Done = (height: number | null) => void;
 
@@ -94,7 +94,7 @@ function Helpers({ view, onLook }: { view: SealedView; onLook: () => void }) {
       <ul class="lines">
         {view.helpers.map(({ id, name, home }) => (
           <li key={id}>
-            <span class="line-title">{whoText(name, id, false)}</span>
+            <span class="line-title">{personText(name, id)}</span>
             <span class="line-facts">
               <Data>{home}</Data>
             </span>

@@ -13,7 +13,7 @@ import {
 import { navigate, query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { Recipient } from '../../worker/patient/sharing.ts';
+import type { Recipient } from '../../worker/record/recipients.ts';
 import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';

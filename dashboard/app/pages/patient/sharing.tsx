@@ -1,42 +1,24 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
-import {
-  Button,
-  Dialog,
-  Empty,
-  Failure,
-  Link,
-  Agreed,
-  Page as Frame,
-  Panel,
-  Progress,
-  Summary,
-  Tag,
-} from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Button, Empty, Link, Agreed, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { GrantLine } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../words/dates.ts';
 import { categoryNames, purposeName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
-import { whoText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
 import { periodText } from '../parts/share-period.ts';
+import { useQuestion } from '../../state/use-question.ts';
+import { TakeBack } from '../parts/take-back.tsx';
+import { personText } from '../parts/names.ts';
 
 export function Page() {
   const state = useCall('patient.grants', undefined);
-  const [asked, setAsked] = useState<GrantLine>();
-  const [height, setHeight] = useState<number>();
+  const { asked, ask, height, ...answer } = useQuestion<GrantLine>(state.reload);
   const actions = (
     <Link to="/patient/sharing/new" kind="primary">
       {t('patient.sharing.new')}
     </Link>
   );
-  const done = (at: number): void => {
-    setAsked(undefined);
-    setHeight(at);
-    state.reload();
-  };
   return (
     <Frame title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
       <Agreed height={height} what={t('patient.sharing.revoked')} />
@@ -46,7 +28,7 @@ export function Page() {
             <Group
               title={t('patient.sharing.running')}
               grants={grants.filter(({ state: is }) => is === 'running')}
-              onRevoke={setAsked}
+              onRevoke={ask}
               isFirst
             />
             <Group
@@ -56,7 +38,14 @@ export function Page() {
           </>
         )}
       </Ready>
-      <Revoke grant={asked} onClose={() => setAsked(undefined)} onDone={done} />
+      {asked === undefined ? null : (
+        <TakeBack
+          name={personText(asked.delegateName, asked.delegate)}
+          call="patient.revoke"
+          input={{ grant: asked.id }}
+          {...answer}
+        />
+      )}
     </Frame>
   );
 }
@@ -91,7 +80,7 @@ function GrantPanel({
   grant: GrantLine;
   onRevoke: ((grant: GrantLine) => void) | undefined;
 }) {
-  const name = whoText(grant.delegateName, grant.delegate, false);
+  const name = personText(grant.delegateName, grant.delegate);
   const role = ROLES.find((each) => each === grant.delegateRole);
   const what =
     grant.categories.length === 0 ? t('patient.sharing.what.unknown') : categoryNames(grant.categories);
@@ -102,7 +91,7 @@ function GrantPanel({
         <span>{t('patient.sharing.since', { date: dateText(grant.createdMs) })}</span>
         <span>{t('patient.sharing.until', { date: dateText(grant.expiresAtMs) })}</span>
         {grant.isOwn ? null : (
-          <span>{t('patient.sharing.by', { name: whoText(grant.issuerName, grant.issuer, false) })}</span>
+          <span>{t('patient.sharing.by', { name: personText(grant.issuerName, grant.issuer) })}</span>
         )}
         {grant.state === 'over' ? <Tag>{t('patient.sharing.state.over')}</Tag> : null}
         {grant.state === 'revoked' ? <Tag tone="halt">{t('patient.sharing.state.revoked')}</Tag> : null}
@@ -132,36 +121,3 @@ function GrantPanel({
 }
 
 const ROLES = ['doctor', 'researcher'] as const;
-
-function Revoke(props: {
-  grant: GrantLine | undefined;
-  onClose: () => void;
-  onDone: (height: number) => void;
-}) {
-  const { grant } = props;
-  const revoke = useAction('patient.revoke');
-  const act = async (): Promise<void> => {
-    if (grant === undefined) return;
-    const done = await revoke.run({ grant: grant.id });
-    if (done !== undefined) props.onDone(done.height);
-  };
-  const name = grant === undefined ? '' : whoText(grant.delegateName, grant.delegate, false);
-  return (
-    <Dialog
-      title={t('patient.sharing.revoke.title', { name })}
-      isOpen={grant !== undefined}
-      onClose={props.onClose}
-      closeLabel={t('design.cancel')}
-    >
-      <p>{t('patient.sharing.revoke.does')}</p>
-      <p>
-        <strong>{t('patient.sharing.revoke.not')}</strong>
-      </p>
-      {revoke.error === undefined ? null : <Failure error={revoke.error} />}
-      {revoke.isRunning ? <Progress step={revoke.step} label={t('design.commit.waiting')} /> : null}
-      <Button kind="danger" isBusy={revoke.isRunning} onClick={() => void act()}>
-        {t('patient.sharing.revoke')}
-      </Button>
-    </Dialog>
-  );
-}

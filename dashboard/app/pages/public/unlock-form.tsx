@@ -5,7 +5,8 @@ import { useAction } from '../../state/use-action.ts';
 import { call } from '../../worker/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { askPasskey, hasPasskeys } from '../account/passkey.ts';
+import { hasPasskeys } from '../account/passkey.ts';
+import { usePasskey } from '../account/use-passkey.ts';
 
 export type Entry = OutputOf<'account.unlock'>;
 
@@ -18,9 +19,8 @@ function prepare(): void {
 function useUnlock(name: string, onEntry: (entry: Entry) => void) {
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const [passkeyTrouble, setPasskeyTrouble] = useState<'cancelled' | 'unsupported'>();
   const [entry, setEntry] = useState<Entry>();
-  const salt = useAction('account.passkey-salt');
+  const passkey = usePasskey();
   const unlock = useAction('account.unlock');
   const done = (next: Entry | undefined): void => {
     setPassphrase('');
@@ -34,28 +34,22 @@ function useUnlock(name: string, onEntry: (entry: Entry) => void) {
       ...(passphrase === '' ? [{ field: 'passphrase', text: t('public.sign-in.passphrase.missing') }] : []),
     ];
     setProblems(found);
-    setPasskeyTrouble(undefined);
+    passkey.forget();
     if (found.length === 0) done(await unlock.run({ kind: 'passphrase', name, passphrase }));
   };
-  const usePasskey = async (): Promise<void> => {
+  const byPasskey = async (): Promise<void> => {
     setProblems([]);
-    const asking = await salt.run(undefined);
-    if (asking === undefined) return;
-    const outcome = await askPasskey(asking);
-    setPasskeyTrouble(outcome.kind === 'done' ? undefined : outcome.kind);
-    if (outcome.kind !== 'done') return;
-    const entered = unlock.run({ kind: 'passkey', prf: outcome.prf });
-    outcome.prf.fill(0);
-    done(await entered);
+    await passkey.ask(async (prf) => done(await unlock.run({ kind: 'passkey', prf })));
   };
-  const error = unlock.error ?? salt.error;
-  return { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, usePasskey };
+  const passkeyTrouble = passkey.trouble;
+  const error = unlock.error ?? passkey.error;
+  return { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, byPasskey };
 }
 
 /** Account name and passphrase, or a passkey. The words are those of the section `public`. */
 export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel?: string }) {
   const [name, setName] = useState('');
-  const { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, usePasskey } =
+  const { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, byPasskey } =
     useUnlock(name, props.onEntry);
   return (
     <form class="stack" noValidate onFocusIn={prepare} onSubmit={(event) => void submit(event)}>
@@ -92,7 +86,7 @@ export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel
           {props.submitLabel ?? t('public.sign-in.action')}
         </Button>
         {hasPasskeys() ? (
-          <Button kind="secondary" isBusy={unlock.isRunning} onClick={() => void usePasskey()}>
+          <Button kind="secondary" isBusy={unlock.isRunning} onClick={() => void byPasskey()}>
             {t('public.sign-in.passkey')}
           </Button>
         ) : null}

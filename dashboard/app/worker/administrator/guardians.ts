@@ -2,15 +2,13 @@ import { equalBytes, toHex } from '#crypto';
 import { readGuardianships, stateKeys } from '#consensus/ledger';
 import type { Guardianship } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#node/client';
-import type { CallOptions } from '#node/client';
 import { idOf, nameOf } from '../directory.ts';
 import { linesOf, named } from '../guardianships.ts';
 import type { GuardianshipLine } from '../guardianships.ts';
 import type { WorkerContext } from '../context.ts';
 import { concernedAt, peopleAt } from './lines.ts';
 import { homeOf } from './people.ts';
-
-const optionsOf = ({ signal, progress }: WorkerContext): CallOptions => ({ signal, onProgress: progress });
+import { optionsOf } from '../call-options.ts';
 
 export interface OfficeLine extends GuardianshipLine {
   patientName: string;

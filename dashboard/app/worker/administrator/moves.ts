@@ -2,15 +2,14 @@ import { equalBytes, toHex } from '#crypto';
 import { readMove, readRecovery, stateKeys } from '#consensus/ledger';
 import type { Move } from '#consensus/ledger';
 import { ClientError } from '#node/client';
-import type { CallOptions, PhrClient } from '#node/client';
+import type { PhrClient } from '#node/client';
 import { idOf, institutionName, namesOf, nameOf } from '../directory.ts';
 import { institutionsOf } from '../institutions.ts';
 import type { WorkerContext } from '../context.ts';
 import { applicantLine, appliedAtMs, concernedAt } from './lines.ts';
 import type { Applicant } from './lines.ts';
 import { homeOf } from './people.ts';
-
-const optionsOf = ({ signal, progress }: WorkerContext): CallOptions => ({ signal, onProgress: progress });
+import { optionsOf } from '../call-options.ts';
 
 /** A patient who wishes to come, or to leave. Ids are hex. */
 export interface MoveLine {

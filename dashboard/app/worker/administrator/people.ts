@@ -9,6 +9,7 @@ import { everyInstitution } from '../institutions.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { applicantLine, appliedAtMs, peopleAt, personLine } from './lines.ts';
 import type { Applicant, PersonLine } from './lines.ts';
+import { optionsOf } from '../call-options.ts';
 
 export interface Decided {
   height: number;
@@ -47,8 +48,6 @@ export interface PersonDetail extends Applicant {
   history: PastDecision[];
   recovery: { status: string; finishFromMs: number; fingerprint: string; isStartedByMe: boolean } | null;
 }
-
-const optionsOf = ({ signal, progress }: WorkerContext): CallOptions => ({ signal, onProgress: progress });
 
 /** The institution of whoever is signed in. */
 export async function homeOf(

@@ -1,4 +1,3 @@
-import type { CallOptions } from '#node/client';
 import type { NodeRefusal } from '#node/client';
 import type { WorkerContext } from '../context.ts';
 import { actOnEmergency, emergencyLines } from '../emergencies.ts';
@@ -11,6 +10,7 @@ import { exportBlocks, exportCsv, exportFhir, exportProof } from './export.ts';
 import type { ExportedFile } from './export.ts';
 import { verifyChain } from './replay.ts';
 import type { ChainReport } from './replay.ts';
+import { optionsOf } from '../call-options.ts';
 
 export type ExportInput =
   | { format: 'csv' | 'fhir'; filter: EventFilter }
@@ -18,8 +18,6 @@ export type ExportInput =
   | { format: 'blocks' };
 
 export type RefusalLine = NodeRefusal & { delegateName: string };
-
-const optionsOf = ({ signal, progress }: WorkerContext): CallOptions => ({ signal, onProgress: progress });
 
 /** What an auditor's pages ask of the worker. */
 export const auditorCalls = {

@@ -12,10 +12,10 @@ import {
 } from '#node/records';
 import type { MessageParty } from '#node/records';
 import type { WorkerContext } from '../context.ts';
-import { namesOf } from '../directory.ts';
+import { idOf, namesOf } from '../directory.ts';
 import { requireInCharge } from '../doctor/ward.ts';
 import { keepReadMarks, readMarks } from '../kept/marks.ts';
-import { idOf, selfOf, subjectOf } from '../self.ts';
+import { selfOf, subjectOf } from '../self.ts';
 import type { Self } from '../self.ts';
 import { prepared, writtenOf } from '../record/writing.ts';
 import type { Written } from '../record/writing.ts';

@@ -2,7 +2,7 @@ import { fromHex } from '#crypto';
 import type { EmergencyReason } from '#consensus/ledger';
 import type { WorkerContext } from '../context.ts';
 import type { EmergencyLines } from '../emergencies.ts';
-import type { Recipient } from '../patient/sharing.ts';
+import type { Recipient } from '../record/recipients.ts';
 import type { Written } from '../record/writing.ts';
 import type { BannerView } from '../record/holding.ts';
 import type { PatientView } from './chart.ts';
@@ -80,7 +80,7 @@ export const doctorCalls = {
   },
 
   'doctor.recipients': async (context: WorkerContext, _input: void): Promise<Recipient[]> =>
-    (await import('../patient/sharing.ts')).recipients(context),
+    (await import('../record/recipients.ts')).recipients(context),
 
   'doctor.delegations': async (context: WorkerContext, _input: void): Promise<Delegation[]> =>
     (await import('./delegations.ts')).delegations(context),

@@ -1,29 +1,17 @@
 import { toHex } from '#crypto';
 import { namesOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
-import { revokeShare, shareOf, stateOf, termsOnRecord } from '../patient/sharing.ts';
+import { revokeShare, sharesIn, termsOnRecord } from '../record/shares.ts';
+import type { GivenShare } from '../record/shares.ts';
 import { grantOnRecord } from '../record/consent.ts';
 import type { ShareInput } from '../record/consent.ts';
 import { assignmentsOf, requireInCharge, wardOf } from './ward.ts';
 import { personOrNothing, UNNAMED } from '../record/person.ts';
 
 /** A grant that this doctor gave for one of her patients. */
-export interface Delegation {
-  id: string;
+export interface Delegation extends GivenShare {
   patient: string;
   patientName: string;
-  delegate: string;
-  delegateName: string;
-  createdMs: number;
-  expiresAtMs: number;
-  state: 'running' | 'over' | 'revoked';
-  revokedHeight: number | null;
-  height: number;
-  threshold: number;
-  /** Empty when the patient's record has no copy of the terms. */
-  categories: string[];
-  months: string[];
-  purpose: string;
 }
 
 export async function delegations(context: WorkerContext): Promise<Delegation[]> {
@@ -46,26 +34,11 @@ export async function delegations(context: WorkerContext): Promise<Delegation[]>
           self.options,
         ),
       ]);
-      const heads = grants.filter(({ id }) => shareOf(terms, id) === toHex(id));
-      return heads.map((grant) => {
-        const known = terms.get(toHex(grant.id));
-        return {
-          id: toHex(grant.id),
-          patient: toHex(patient),
-          patientName: person.name,
-          delegate: toHex(grant.delegate),
-          delegateName: names.get(toHex(grant.delegate)) ?? '',
-          createdMs: grant.timeMs,
-          expiresAtMs: grant.expiresAtMs,
-          state: stateOf(grant),
-          revokedHeight: grant.revokedHeight,
-          height: grant.height,
-          threshold: grant.threshold,
-          categories: known?.categories ?? [],
-          months: known?.months ?? [],
-          purpose: known?.purpose ?? '',
-        };
-      });
+      return sharesIn(grants, terms, names).map((share) => ({
+        ...share,
+        patient: toHex(patient),
+        patientName: person.name,
+      }));
     }),
   );
   return perPatient.flat().toSorted((a, b) => b.createdMs - a.createdMs);

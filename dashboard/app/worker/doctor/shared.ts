@@ -5,11 +5,11 @@ import { purposeOf, seriesOf } from '#node/records';
 import type { RecordContext } from '#node/records';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
-import type { Step } from '../messages.ts';
 import { seriesRecord } from '../record/reading.ts';
 import { plotsOf } from '../record/series.ts';
 import type { SeriesView } from '../record/series.ts';
-import { stateOf } from '../patient/sharing.ts';
+import { stateOf } from '../record/shares.ts';
+import type { ShareState } from '../record/shares.ts';
 import { fileOf } from '../record/file.ts';
 import type { FileView } from '../record/file.ts';
 import { parseJson } from '../record/json.ts';
@@ -26,6 +26,7 @@ import type { ProofView } from '../record/proof.ts';
 import { joined, NOTHING, openFinds, receivedShare, receivedShares, searchParts } from './received.ts';
 import type { Opening, Received, SharedFind } from './received.ts';
 import { patientsByName } from './known.ts';
+import { optionsOf } from '../call-options.ts';
 
 /** What is shared with this doctor, with what its opened terms say. */
 export interface SharedGrant {
@@ -43,9 +44,7 @@ export interface SharedGrant {
   home: string;
   createdMs: number;
   expiresAtMs: number;
-  state: 'running' | 'over' | 'revoked';
-  revokedHeight: number | null;
-  height: number;
+  state: ShareState;
   threshold: number;
   categories: string[];
   months: string[];
@@ -92,11 +91,6 @@ export interface SharedOpened {
   refusals: { node: string; code: string }[];
 }
 
-const optionsOf = (context: WorkerContext) => ({
-  signal: context.signal,
-  onProgress: (step: Step): void => context.progress(step),
-});
-
 export async function shared(context: WorkerContext): Promise<SharedGrant[]> {
   const shares = await receivedShares(context.signedIn().client, optionsOf(context));
   const lines = await Promise.all(shares.map((share) => shareLine(context, share)));
@@ -138,8 +132,6 @@ async function shareLine(
     createdMs: grant.timeMs,
     expiresAtMs: grant.expiresAtMs,
     state: stateOf(parts.find((part) => stateOf(part) === 'running') ?? grant),
-    revokedHeight: grant.revokedHeight,
-    height: grant.height,
     threshold: grant.threshold,
     categories: [...new Set(compartments.map(({ category }) => category))],
     months: [...new Set(compartments.map(({ period }) => period))].toSorted(),

@@ -12,7 +12,8 @@ import type { ImportInput, ImportReport, LookInput } from './import.ts';
 import type { InstitutionView } from './institution.ts';
 import type { VitalsView } from '../record/reading.ts';
 import type { Opened, SealedView } from './sealed.ts';
-import type { GrantLine, Recipient, RequestLine } from './sharing.ts';
+import type { GrantLine, RequestLine } from './sharing.ts';
+import type { Recipient } from '../record/recipients.ts';
 import type { DiscardInput, DocumentInput } from './uploads.ts';
 import type { ReadingInput, Written } from '../record/writing.ts';
 import type { HoldsView } from '../record/holding.ts';
@@ -97,7 +98,7 @@ export const patientCalls = {
     (await import('./sharing.ts')).grants(context),
 
   'patient.recipients': async (context: WorkerContext, _input: void): Promise<Recipient[]> =>
-    (await import('./sharing.ts')).recipients(context),
+    (await import('../record/recipients.ts')).recipients(context),
 
   'patient.share': async (
     context: WorkerContext,

@@ -3,14 +3,14 @@ import { verdictOf } from '#consensus/ledger';
 import type { EmergencyVerdict } from '#consensus/ledger';
 import { reasonOf } from '../emergencies.ts';
 import { institutionsOf } from '../institutions.ts';
-import { institutionName, namesOf, profileOf } from '../directory.ts';
+import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
 import { writeDemographicsOnce } from './demographics.ts';
 import { timeAt } from '../record/proof.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
 import { summaryOnRecord, writeEmergencySummary } from './emergency-summary.ts';
-import { idOf, selfOf } from '../self.ts';
+import { selfOf } from '../self.ts';
 
 /** A doctor in charge, proposed or former. */
 export interface DoctorLine {

@@ -5,7 +5,8 @@ import type { EnrolmentCode } from '#node/client';
 import { monthsBetween } from '#node/records';
 import type { WorkerContext } from '../context.ts';
 import { timeAt } from '../record/proof.ts';
-import { idOf, selfOf } from '../self.ts';
+import { selfOf } from '../self.ts';
+import { idOf } from '../directory.ts';
 
 export interface DeviceLine {
   id: string;

@@ -1,38 +1,22 @@
-import { equalBytes, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
-import type { Grant, GrantRequest } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#node/client';
-import { CONSENT_CATEGORY, at, objectsOf, textOf } from '#node/records';
-import { institutionName, namesOf, profileOf } from '../directory.ts';
-import { everyInstitution } from '../institutions.ts';
-import { parseJson } from '../record/json.ts';
-import { recordsOf } from '../record/chart.ts';
+import type { GrantRequest } from '#consensus/ledger';
+import { ClientError } from '#node/client';
+import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import { grantOnRecord } from '../record/consent.ts';
 import type { ShareInput } from '../record/consent.ts';
 import type { WorkerContext } from '../context.ts';
 import { requestToMe } from '../request.ts';
-import { idOf, selfOf } from '../self.ts';
+import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
+import { revokeShare, sharesIn, termsOnRecord } from '../record/shares.ts';
+import type { GivenShare } from '../record/shares.ts';
 
 /** A grant as the patient sees it. What was granted is known where a copy of it lies in her record. */
-export interface GrantLine {
-  id: string;
-  delegate: string;
-  delegateName: string;
+export interface GrantLine extends GivenShare {
   delegateRole: string;
-  issuer: string;
   issuerName: string;
   isOwn: boolean;
-  createdMs: number;
-  expiresAtMs: number;
-  state: 'running' | 'over' | 'revoked';
-  revokedHeight: number | null;
-  threshold: number;
-  height: number;
-  /** Empty when the patient's record has no copy of the terms. */
-  categories: string[];
-  months: string[];
-  purpose: string;
 }
 
 export interface RequestLine {
@@ -48,125 +32,26 @@ export interface RequestLine {
   grant: string;
 }
 
-export interface Recipient {
-  id: string;
-  name: string;
-  role: string;
-  speciality: string;
-  home: string;
-}
-
 export async function grants(context: WorkerContext): Promise<GrantLine[]> {
   const self = selfOf(context);
   const { client, patient, options } = self;
   const [all, terms] = await Promise.all([client.sharing.grantsOf(patient, options), termsOnRecord(self)]);
   const ids = all.flatMap(({ delegate, issuer }) => [toHex(delegate), toHex(issuer)]);
   const [names, roles] = await Promise.all([namesOf(client, ids, options), rolesOf(self, ids)]);
-  const heads = all.filter(({ id }) => shareOf(terms, id) === toHex(id));
-  return heads
-    .map((grant): GrantLine => {
-      const [delegate, issuer] = [toHex(grant.delegate), toHex(grant.issuer)];
-      const known = terms.get(toHex(grant.id));
-      return {
-        id: toHex(grant.id),
-        delegate,
-        delegateName: names.get(delegate) ?? '',
-        delegateRole: roles.get(delegate) ?? '',
-        issuer,
-        issuerName: names.get(issuer) ?? '',
-        isOwn: issuer === toHex(patient),
-        createdMs: grant.timeMs,
-        expiresAtMs: grant.expiresAtMs,
-        state: stateOf(grant),
-        revokedHeight: grant.revokedHeight,
-        threshold: grant.threshold,
-        height: grant.height,
-        categories: known?.categories ?? [],
-        months: known?.months ?? [],
-        purpose: known?.purpose ?? '',
-      };
-    })
+  return sharesIn(all, terms, names)
+    .map((share) => ({
+      ...share,
+      delegateRole: roles.get(share.delegate) ?? '',
+      issuerName: names.get(share.issuer) ?? '',
+      isOwn: share.issuer === toHex(patient),
+    }))
     .toSorted((a, b) => b.createdMs - a.createdMs);
-}
-
-export const stateOf = ({ revokedHeight, expiresAtMs }: Grant): GrantLine['state'] =>
-  revokedHeight !== null ? 'revoked' : expiresAtMs <= Date.now() ? 'over' : 'running';
-
-export interface Terms {
-  /** The grants of the share, in hex: several when it was too large for one. */
-  grants: string[];
-  categories: string[];
-  months: string[];
-  purpose: string;
-}
-
-/** Copies of the terms that this app put into the patient's own record when she signed. */
-export async function termsOnRecord({ client, patient, options }: Self): Promise<Map<string, Terms>> {
-  const init = { patient, categories: [CONSENT_CATEGORY], months: ['all'], keywords: ['type:Consent'] };
-  const { records } = await recordsOf(client, init, options);
-  const found = new Map<string, Terms>();
-  for (const { resource } of records) {
-    const json = parseJson(resource);
-    const grants = objectsOf(json?.['identifier']).flatMap(({ value }) => textOf(value) ?? []);
-    const codes = objectsOf(at(json, 'provision'))[0]?.['code'];
-    const terms = {
-      grants,
-      categories: objectsOf(codes).flatMap((code) => textOf(at(code, 'coding', 'code')) ?? []),
-      months: ['start', 'end'].flatMap(
-        (side) => textOf(at(json, 'provision', 'dataPeriod', side))?.slice(0, 7) ?? [],
-      ),
-      purpose: textOf(at(json, 'provision', 'purpose', 'code')) ?? '',
-    };
-    for (const grant of grants) found.set(grant, terms);
-  }
-  return found;
-}
-
-/** The first grant of the share to which this one belongs, which stands for all of them. */
-export const shareOf = (terms: ReadonlyMap<string, Terms>, grant: Uint8Array): string =>
-  terms.get(toHex(grant))?.grants[0] ?? toHex(grant);
-
-/** Ends a share, in however many grants it was given. */
-export async function revokeShare(self: Self, grant: string): Promise<{ height: number }> {
-  const { client, patient, options } = self;
-  const [all, terms] = await Promise.all([
-    client.sharing.grantsOf(patient, options),
-    // Taking back does not wait for a record that can not be read.
-    termsOnRecord(self).catch(() => undefined),
-  ]);
-  const head = all.find(({ id }) => toHex(id) === grant);
-  const isPart = (one: Grant): boolean =>
-    terms === undefined
-      ? one.expiresAtMs === head?.expiresAtMs && equalBytes(one.delegate, head.delegate)
-      : shareOf(terms, one.id) === grant;
-  const others = all
-    .filter((one) => one !== head && stateOf(one) === 'running' && isPart(one))
-    .map(({ id }) => id);
-  const { height } = await client.sharing.revoke(idOf(grant), { ...options, others });
-  return { height };
 }
 
 async function rolesOf({ client, options }: Self, ids: readonly string[]): Promise<Map<string, string>> {
   const distinct = [...new Set(ids)];
   const people = await Promise.all(distinct.map((id) => client.people.find(idOf(id), options)));
   return new Map(distinct.map((id, i) => [id, people[i]?.role ?? '']));
-}
-
-/** Doctors and researchers to whom something can be shared: active ones, by the names that they practise under. */
-export async function recipients(context: WorkerContext): Promise<Recipient[]> {
-  const { client, patient, options } = selfOf(context);
-  const homes = everyInstitution(client).map(({ id }) => id);
-  const { entries } = await client.people.listed(homes, ['doctor', 'researcher'], options);
-  const active = entries.filter(
-    ({ person: { id, status } }) => status === 'active' && !equalBytes(id, patient),
-  );
-  const found = await mapConcurrently(active, async ({ person }): Promise<Recipient> => {
-    const profile = await profileOf(client, person, options);
-    const name = profile === null ? '' : `${profile.given} ${profile.family}`;
-    const home = institutionName(client, person.home);
-    return { id: toHex(person.id), name, role: person.role, speciality: profile?.speciality ?? '', home };
-  });
-  return found.toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
 /** Signs a grant, and puts a copy of its terms into the patient's own record, where the sharing list finds it. */

@@ -2,11 +2,11 @@ import { toHex } from '#crypto';
 import type { CallOptions, Hit, OpenedRecord, PhrClient, SearchResult } from '#node/client';
 import { ClientError } from '#node/client';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#node/records';
-import { idOf } from '../self.ts';
 import type { Self } from '../self.ts';
 import { proofAt } from './proof.ts';
 import type { ProofView } from './proof.ts';
 import { resourceIn } from './read.ts';
+import { idOf } from '../directory.ts';
 
 export interface ChartInit {
   patient: Uint8Array;

@@ -1,4 +1,3 @@
-import type { CallOptions } from '#node/client';
 import type { WorkerContext } from '../context.ts';
 import { accesses } from './accesses.ts';
 import { exportStudy } from './export.ts';
@@ -7,8 +6,7 @@ import { ask, sentRequests } from './requests.ts';
 import type { AskInput, SentLine } from './requests.ts';
 import { studies } from './studies.ts';
 import type { StudyView } from './studies.ts';
-
-const optionsOf = ({ signal, progress }: WorkerContext): CallOptions => ({ signal, onProgress: progress });
+import { optionsOf } from '../call-options.ts';
 
 /** What a researcher's pages ask of the worker. */
 export const researcherCalls = {

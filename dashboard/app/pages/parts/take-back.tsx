@@ -1,0 +1,23 @@
+import type { Asking } from '../../state/use-question.ts';
+import type { InputOf } from '../../worker/calls.ts';
+import { t } from '../../words/translate.ts';
+import { Question } from './question.tsx';
+
+/** Ends a share, for the patient or her doctor. `name`: of who has it. */
+export function TakeBack<N extends 'patient.revoke' | 'doctor.revoke'>({
+  name,
+  ...question
+}: Pick<Asking<never>, 'onClose' | 'onDone'> & { name: string; call: N; input: InputOf<N> }) {
+  return (
+    <Question<'patient.revoke' | 'doctor.revoke'>
+      title={t('patient.sharing.revoke.title', { name })}
+      action={t('patient.sharing.revoke')}
+      {...question}
+    >
+      <p>{t('patient.sharing.revoke.does')}</p>
+      <p>
+        <strong>{t('patient.sharing.revoke.not')}</strong>
+      </p>
+    </Question>
+  );
+}

@@ -1,0 +1,20 @@
+/** A number as it is typed: with a point or a comma, Latin or Arabic-Indic digits. */
+export function typedNumber(text: string): number {
+  const latin = text
+    .trim()
+    .replaceAll(/[٠-٩]/g, (digit) => String('٠١٢٣٤٥٦٧٨٩'.indexOf(digit)))
+    .replace(/[,٫]/, '.');
+  return /^\d{1,6}(\.\d{1,4})?$/.test(latin) ? Number(latin) : Number.NaN;
+}
+
+/** A moment of a `datetime-local` box with the zone of this browser: `2026-11-22T10:30:00+01:00`. */
+export function withZone(local: string): string {
+  const offset = -new Date(local).getTimezoneOffset();
+  const two = (value: number): string => String(Math.trunc(Math.abs(value))).padStart(2, '0');
+  return `${local}${local.length === 16 ? ':00' : ''}${offset < 0 ? '-' : '+'}${two(offset / 60)}:${two(offset % 60)}`;
+}
+
+/** Now, as a `datetime-local` box takes it. */
+export function localNow(nowMs: number): string {
+  return new Date(nowMs - new Date(nowMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
