@@ -12,6 +12,9 @@ import {
 import { readBackupLog, TRANSACTIONS_TOPIC } from '#node/runtime';
 import type { CommittedBlock } from '#node/runtime';
 import {
+  ADVICE_LIMITS,
+  ADVICE_PROTOCOL,
+  AdvicePost,
   createNodeServices,
   IDENTITY_CONCURRENT_MAX,
   IDENTITY_MESSAGE_BYTES_MAX,
@@ -77,6 +80,7 @@ class RunningNode implements PhrNode {
   readonly #parts: Parts;
   readonly #unlock: () => void;
   readonly #lost: readonly LostPart[];
+  readonly #advice: AdvicePost;
   readonly #hub = new EventHub();
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
@@ -94,8 +98,17 @@ class RunningNode implements PhrNode {
     this.#startedAtMs = member.clock.now();
     const notBegun = new Promise((resolve) => (this.#fail = resolve));
     this.failure = Promise.race([parts.driver.failure, notBegun]);
+    this.#advice = new AdvicePost({
+      nodeId: member.keys.id,
+      clock: member.clock,
+      rows: parts.store,
+      get: (key) => parts.application.state.get(key),
+      request: (node, protocol, bytes, options) => parts.network.request(node, protocol, bytes, options),
+    });
+    parts.application.onCommit(({ events }) => this.#advice.committed(events));
     this.services = createNodeServices({
       ...parts,
+      advice: this.#advice,
       nodeId: member.keys.id,
       chainId: member.chainId,
       submitTimeoutMs: member.config.limits.submitTimeoutMs,
@@ -138,6 +151,11 @@ class RunningNode implements PhrNode {
       responseBytesMax: HARDENING_MESSAGE_BYTES_MAX,
       concurrentMax: HARDENING_CONCURRENT_MAX,
     });
+    network.handle(
+      ADVICE_PROTOCOL,
+      (from, bytes) => Promise.resolve(this.#advice.answer(from, bytes)),
+      ADVICE_LIMITS,
+    );
     network.handle(RULES_PROTOCOL, () => Promise.resolve(rules.answer()), {
       requestBytesMax: RULES_MESSAGE_BYTES_MAX,
       responseBytesMax: RULES_MESSAGE_BYTES_MAX,

@@ -140,7 +140,7 @@ function mayEndSessions(actor: Call<unknown>['actor'], person: Account | undefin
   return equalBytes(id, person.id) || (role === 'administrator' && equalBytes(home, person.home));
 }
 
-function ownId(actor: Call<unknown>['actor']): Uint8Array {
+export function ownId(actor: Call<unknown>['actor']): Uint8Array {
   if (actor.kind !== 'account') throw new ServiceError('unauthorized');
   return actor.account.id;
 }

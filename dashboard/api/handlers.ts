@@ -11,6 +11,7 @@ import {
 } from '#crypto';
 import type { Backend } from '#crypto';
 import { accountHandlers } from '../accounts/handlers.ts';
+import { adviceHandlers } from '../accounts/advice-handlers.ts';
 import { agentWords } from '../accounts/agent.ts';
 import type { AccountHandlerParts } from '../accounts/handlers.ts';
 import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#node/client';
@@ -50,6 +51,7 @@ export function createHandlers(parts: HandlerParts): Handlers {
     ...recordHandlers(parts),
     ...identityHandlers(parts),
     ...accountHandlers(parts),
+    ...adviceHandlers(parts.services),
     ...mailHandlers(parts.mailing),
   };
 }

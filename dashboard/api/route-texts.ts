@@ -25,6 +25,10 @@ export const ROUTE_TEXTS: Readonly<Record<RouteKey, string>> = {
   'POST /wraps/removal': 'Remove a way to sign in.',
   'GET /views/:view': 'What a page of the account said last, sealed by who read it; null for none.',
   'POST /views': 'Keep that for the next device of the account.',
+  'GET /advice': 'Grants under which the person has notes, and how many are unread.',
+  'POST /advice':
+    'Send a sealed note to the issuer of a running grant, or as its issuer to the doctor who has it.',
+  'POST /advice/read': 'The person’s sealed notes under a grant; they count as read then.',
   'GET /mail': 'Whether the institution tells the person by e-mail that something is new, and of what.',
   'POST /mail': 'Choose that. A new address is first mailed a code.',
   'POST /mail/confirmation': 'Say the code back.',

@@ -1,6 +1,10 @@
 import {
   API_PREFIX,
   ROUTES,
+  adviceNotesSchema,
+  adviceReadRequestSchema,
+  adviceRequestSchema,
+  adviceThreadsSchema,
   backupsSchema,
   certifiedHeadSchema,
   challengeRequestSchema,
@@ -82,6 +86,8 @@ export const REQUEST_SCHEMAS = {
   viewRequestSchema,
   mailRequestSchema,
   mailCodeSchema,
+  adviceRequestSchema,
+  adviceReadRequestSchema,
 } as const;
 
 /** The same for answers. */
@@ -115,6 +121,8 @@ export const RESPONSE_SCHEMAS = {
   hardeningSchema,
   mailSchema,
   mailAskedSchema,
+  adviceThreadsSchema,
+  adviceNotesSchema,
 } as const;
 
 export type Route = (typeof ROUTES)[number];

@@ -1,6 +1,7 @@
 export * from './wire/api.ts';
 export * from './wire/api-records.ts';
 export * from './wire/api-accounts.ts';
+export * from './wire/api-advice.ts';
 export * from './wire/api-mail.ts';
 export { Account, ACCOUNT_NAME_LENGTH_MAX, unlockAccount } from './account/account.ts';
 export type { AccountNode, Unlock, WrapLine } from './account/account.ts';
@@ -11,6 +12,7 @@ export type { VerifiedAudit } from './audit/audit-file.ts';
 export { auditCsv, auditNdjson, auditRange, recordedBy } from './audit/audit-lines.ts';
 export type { AuditRange, HeightRange } from './audit/audit-lines.ts';
 export type { StoredBlock } from './wire/block-exchange.ts';
+export type { AdviceNote, AdviceThread } from './sharing/advice.ts';
 export { Care } from './sharing/care.ts';
 export { letterIn, LETTER_MESSAGE_LENGTH_MAX } from './sharing/covering-letter.ts';
 export type { CoveringLetter } from './sharing/covering-letter.ts';

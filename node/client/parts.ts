@@ -1,4 +1,5 @@
 import { decodeCertificate } from '#consensus';
+import type { Advice } from './sharing/advice.ts';
 import type { Audit } from './audit/audit.ts';
 import type { Care } from './sharing/care.ts';
 import type { Chain } from './proven/chain.ts';
@@ -21,6 +22,8 @@ import type { Sharing } from './sharing/sharing.ts';
 
 /** What a client can do once somebody is in: none of it is needed for a sign-in. */
 export interface ClientParts {
+  /** What the two people of a grant write to each other. */
+  readonly advice: LazyPart<Advice>;
   readonly audit: LazyPart<Audit>;
   readonly care: LazyPart<Care>;
   /** Certified blocks, one by one. */
@@ -84,8 +87,9 @@ function partsOfARecord(
 function partsOfCare(
   connection: Connection,
   { keyrings }: Shared,
-): Pick<ClientParts, 'audit' | 'care' | 'erasure' | 'guardians'> {
+): Pick<ClientParts, 'advice' | 'audit' | 'care' | 'erasure' | 'guardians'> {
   return {
+    advice: lazyPart<Advice>(async () => new (await import('./sharing/advice.ts')).Advice(connection), {}),
     audit: lazyPart<Audit>(async () => new (await import('./audit/audit.ts')).Audit(connection), {}),
     care: lazyPart<Care>(
       async () => new (await import('./sharing/care.ts')).Care(connection, await keyrings()),

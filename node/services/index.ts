@@ -1,3 +1,4 @@
+export { ADVICE_LIMITS, ADVICE_PROTOCOL, AdvicePost } from './advice-post.ts';
 export {
   CERTIFICATE_ERROR_CODES,
   CertificateError,

@@ -62,6 +62,7 @@ export interface NodeServicesInit extends Omit<ConversionsInit, 'request' | 'sta
   unfinished: Pick<UnfinishedBlocks, 'stage'>;
   disk: Pick<DiskSpace, 'require'>;
   network: Network;
+  advice: NodeServices['advice'];
   ownBoxes: NodeServices['ownBoxes'];
   safekeeping: { keep(shelf: Shelf): { changed(): void; end(): void } };
   status(): NodeStatus;
@@ -134,6 +135,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       if (role !== 'administrator' || !equalBytes(home, init.nodeId)) throw new ServiceError('forbidden');
       return init.backups();
     },
+    advice: init.advice,
     ownBoxes: init.ownBoxes,
     safekeep: (shelf) => init.safekeeping.keep(shelf),
     identityKey: () => init.identityKey,

@@ -2,6 +2,7 @@ import type { CID } from '#crypto';
 import type { SetChange } from '#consensus/ledger';
 import type { BlockEvent, LaneStretch, NodeStatus, ReleaseRequest } from '#node/client';
 import type { RecordedRefusal } from '#node/proxy';
+import type { AdvicePost } from './advice-post.ts';
 import type { Concern } from './concerns.ts';
 
 /**
@@ -94,6 +95,8 @@ export interface NodeServices {
   refusals(reader: { id: Uint8Array; role: string }): RecordedRefusal[];
   /** What was backed up of this node. @throws ServiceError `forbidden` unless an administrator of its institution asks */
   backups(reader: { id: Uint8Array; role: string; home: Uint8Array }): RecordedBackup[];
+  /** Sealed notes between the two people of a grant. */
+  readonly advice: Pick<AdvicePost, 'threads' | 'read' | 'send'>;
   /** Seals what this node alone is to read again, and opens it; `context` is where the box lies. */
   readonly ownBoxes: {
     seal(context: Uint8Array, plaintext: Uint8Array): Uint8Array;

@@ -19,13 +19,35 @@ export async function countForProfessional(context: WorkerContext): Promise<Reco
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
   const { signedIn, signal } = context;
-  const [requests, unread] = await Promise.all([
+  const [requests, unread, shares] = await Promise.all([
     signedIn().client.sharing.requests({ signal }),
     import('./contact/unread.ts').then(({ unreadMessages }) => unreadMessages(context)),
+    underShares(context),
   ]);
   return {
+    ...shares,
     '/doctor/messages': unread,
     '/doctor/requests': requests.filter(({ status }) => status === 'open').length,
+  };
+}
+
+/** Shares that are new to her, and what was written under those that she has or gave. */
+async function underShares(context: WorkerContext): Promise<Record<string, number>> {
+  const [{ adviceThreads, unreadIn }, { newShares }, { assignmentsOf }] = await Promise.all([
+    import('./contact/advice.ts'),
+    import('./doctor/new-shares.ts'),
+    import('./doctor/ward.ts'),
+  ]);
+  const [threads, fresh] = await Promise.all([adviceThreads(context), newShares(context)]);
+  const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);
+  // Her list has the shares of those of whom she is in charge now: another could never be read.
+  const hers = answered.length === 0 ? [] : await assignmentsOf(context);
+  const wards = new Set(
+    hers.filter(({ status }) => status === 'active').map(({ patient }) => toHex(patient)),
+  );
+  return {
+    '/doctor/shared': fresh + unreadIn(threads.filter(({ isIssuer }) => !isIssuer)),
+    '/doctor/delegations': unreadIn(answered.filter(({ patient }) => wards.has(toHex(patient)))),
   };
 }
 

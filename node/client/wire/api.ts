@@ -267,6 +267,16 @@ export const ROUTES = [
   /** What pages said last, for the next device of who read them. */
   { method: 'GET', path: '/views/:view', access: 'session', response: 'keptViewSchema' },
   { method: 'POST', path: '/views', access: 'active', request: 'viewRequestSchema', response: 'none' },
+  /** Sealed notes between the two people of a grant. */
+  { method: 'GET', path: '/advice', access: 'active', response: 'adviceThreadsSchema' },
+  { method: 'POST', path: '/advice', access: 'active', request: 'adviceRequestSchema', response: 'none' },
+  {
+    method: 'POST',
+    path: '/advice/read',
+    access: 'active',
+    request: 'adviceReadRequestSchema',
+    response: 'adviceNotesSchema',
+  },
   /** What the institution mails to a person, and where. */
   { method: 'GET', path: '/mail', access: 'active', response: 'mailSchema' },
   {

@@ -238,6 +238,18 @@ export class FakeServices implements NodeServices {
     return this.news.get(height) ?? [];
   }
 
+  readonly advice: NodeServices['advice'] = {
+    threads: (reader) => {
+      this.#note('advice', reader);
+      return [{ grant: reader, patient: reader, isIssuer: true, unread: 1 }];
+    },
+    read: (reader, grant) => {
+      this.#note('advice', reader);
+      return [{ note: grant, isOwn: false, box: utf8('box') }];
+    },
+    send: ({ writer }) => Promise.resolve(this.#note('advice', writer)),
+  };
+
   /** In this fake a box is what it holds, turned round. */
   readonly ownBoxes = {
     seal: (_context: Uint8Array, plaintext: Uint8Array) => plaintext.toReversed(),

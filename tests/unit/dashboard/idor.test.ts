@@ -114,6 +114,9 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   // Whose it is is said by the session: there is no way to name another's.
   'GET /views/:view': nobodys('GET /views/:view'),
   'POST /views': nobodys('POST /views', 204),
+  'GET /advice': { ...nobodys('GET /advice'), isByAsker: true },
+  'POST /advice': { ...nobodys('POST /advice', 204), isByAsker: true },
+  'POST /advice/read': { ...nobodys('POST /advice/read'), isByAsker: true },
   // This node has no mail server; tests/unit/dashboard/mailing.test.ts has one.
   'GET /mail': nobodys('GET /mail'),
   'POST /mail': nobodys('POST /mail', 404),
@@ -219,7 +222,7 @@ function expectAnswer(reply: Reply, others: readonly Belongings[], row: Row, ask
   const text = reply.bytes.toString();
   for (const { session, token, lookup } of others)
     for (const secret of [session, token, lookup]) expect(text).not.toContain(secret);
-  if (row.isByAsker !== true || reply.status !== 200) return;
+  if (row.isByAsker !== true || reply.status >= 300) return;
   // What the service was told: the one whose session it is.
   const [told] = served.services.calls.map(({ args }) =>
     args instanceof Uint8Array ? args : (args as { requester: Uint8Array }).requester,

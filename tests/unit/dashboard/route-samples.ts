@@ -28,6 +28,8 @@ const BODIES: Record<string, unknown> = {
   '/wraps': { lookup: hexOf('lookup'), kind: 'passphrase', box: 'AAAA', label: 'AAAA' },
   '/wraps/removal': { lookup: hexOf('lookup') },
   '/views': { view: hexOf('view'), box: 'AAAA' },
+  '/advice': { grant: hexOf('grant'), note: hexOf('note'), box: 'AAAA', copy: 'AAAA' },
+  '/advice/read': { grant: hexOf('grant') },
   '/mail': { address: 'maria@mail.example', topics: ['emergency'], language: 'en' },
   '/mail/confirmation': { code: '123456' },
   '/unlock': { lookup: hexOf('lookup') },

@@ -1,6 +1,5 @@
-import '../parts/parts.css';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Button, Data, Empty, Link, Notice, Page as Frame, PatientBanner, Time } from '../../design/index.ts';
+import { useEffect, useState } from 'preact/hooks';
+import { Button, Empty, Link, Notice, Page as Frame, PatientBanner } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { CallState } from '../../state/use-call.ts';
@@ -12,6 +11,7 @@ import { placeOf } from '../record/place.ts';
 import { RecordReady } from '../record/record-ready.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { MessageForm } from './message-form.tsx';
+import { Talk } from './talk.tsx';
 
 type Conversation = OutputOf<'contact.conversation'>;
 
@@ -93,12 +93,7 @@ function useRead(person: string, state: CallState<Conversation>): void {
 
 function Messages(props: { talk: Conversation; name: string; onOlder: () => void }) {
   const { talk, name, onOlder } = props;
-  const list = useRef<HTMLDivElement>(null);
-  const newest = talk.messages.at(-1)?.id;
-  useLayoutEffect(() => {
-    if (list.current !== null) list.current.scrollTop = list.current.scrollHeight;
-  }, [newest]);
-  if (newest === undefined) {
+  if (talk.messages.length === 0) {
     return (
       <Empty title={t('patient.messages.empty')}>
         <p>{t('patient.messages.empty.text')}</p>
@@ -112,22 +107,7 @@ function Messages(props: { talk: Conversation; name: string; onOlder: () => void
           {t('patient.messages.older', { count: talk.left })}
         </Button>
       )}
-      {/* It scrolls by itself, so the keyboard must get to it; what comes is read aloud. */}
-      <div class="talk" ref={list} role="log" tabIndex={0} aria-label={t('patient.messages.with', { name })}>
-        <ol>
-          {talk.messages.map(({ id, isOwn, text, timeMs }) => (
-            <li key={id} class={isOwn ? 'is-own' : undefined}>
-              <span class="talk-by">
-                {isOwn ? <span>{t('patient.messages.you')}</span> : <Data>{name}</Data>}
-                <Time atMs={timeMs} />
-              </span>
-              <p class="talk-text" dir="auto" translate={false}>
-                {text}
-              </p>
-            </li>
-          ))}
-        </ol>
-      </div>
+      <Talk said={talk.messages} name={name} />
     </>
   );
 }

@@ -8,10 +8,13 @@ import { Ready } from '../parts/ready.tsx';
 import { personText } from '../parts/names.ts';
 import { useQuestion } from '../../state/use-question.ts';
 import { TakeBack } from '../parts/take-back.tsx';
+import { Answers, useUnread } from '../contact/advice.tsx';
+import type { Unread } from '../contact/advice.tsx';
 
 /** What this doctor shares of her patients, and the way to end it. */
 export function Page() {
   const state = useCall('doctor.delegations', undefined);
+  const unread = useUnread();
   const { asked, ask, height, ...answer } = useQuestion<Delegation>(state.reload);
   return (
     <Frame
@@ -36,11 +39,13 @@ export function Page() {
               <List
                 title={t('doctor.delegations.running')}
                 delegations={all.filter((one) => one.state === 'running')}
+                unread={unread}
                 onEnd={ask}
               />
               <List
                 title={t('doctor.delegations.past')}
                 delegations={all.filter((one) => one.state !== 'running')}
+                unread={unread}
               />
             </>
           )
@@ -61,6 +66,7 @@ export function Page() {
 function List(props: {
   title: string;
   delegations: readonly Delegation[];
+  unread: Unread;
   onEnd?: (delegation: Delegation) => void;
 }) {
   return (
@@ -68,14 +74,19 @@ function List(props: {
       {props.delegations.length === 0 ? <p class="soft">{t('design.none')}</p> : null}
       <ul class="lines">
         {props.delegations.map((one) => (
-          <Line key={one.id} one={one} onEnd={props.onEnd} />
+          <Line key={one.id} one={one} unread={props.unread[one.id]} onEnd={props.onEnd} />
         ))}
       </ul>
     </Panel>
   );
 }
 
-function Line({ one, onEnd }: { one: Delegation; onEnd: ((delegation: Delegation) => void) | undefined }) {
+function Line(props: {
+  one: Delegation;
+  unread: number | undefined;
+  onEnd: ((delegation: Delegation) => void) | undefined;
+}) {
+  const { one, unread, onEnd } = props;
   return (
     <li>
       <span class="line-title">
@@ -96,6 +107,13 @@ function Line({ one, onEnd }: { one: Delegation; onEnd: ((delegation: Delegation
       <p class="soft small">
         {one.categories.length === 0 ? t('patient.sharing.what.unknown') : categoryNames(one.categories)}
       </p>
+      <Answers
+        grant={one.id}
+        name={personText(one.delegateName, one.delegate)}
+        isRunning={one.state === 'running'}
+        record={one.patient}
+        unread={unread}
+      />
       {onEnd === undefined ? null : (
         <div class="actions">
           <Button

@@ -31,6 +31,7 @@ import { monthsText } from '../parts/share-period.ts';
 import { FoundRecords, NewestFound } from './found-records.tsx';
 import { patientText, personText } from '../parts/names.ts';
 import { OpenedShare } from './opened-share.tsx';
+import { Advice } from '../contact/advice.tsx';
 
 /** Records of somebody else's patient: found by proof, opened through the institutions, each opening with a receipt. */
 export function Page({ parameters }: PageProps) {
@@ -49,15 +50,7 @@ export function Page({ parameters }: PageProps) {
       <Ready state={state}>
         {(terms) => (
           <>
-            {terms.message === '' ? null : (
-              <Notice
-                title={t('doctor.granted.message', { name: personText(terms.issuerName, terms.issuer) })}
-              >
-                <p class="said">
-                  <Data>{terms.message}</Data>
-                </p>
-              </Notice>
-            )}
+            <Asked terms={terms} />
             <Terms terms={terms} />
             {terms.state === 'running' ? (
               <Reading terms={terms} />
@@ -70,6 +63,25 @@ export function Page({ parameters }: PageProps) {
         )}
       </Ready>
     </Frame>
+  );
+}
+
+/** What whoever shares it wrote, and the answer to it. */
+function Asked({
+  terms: { id, message, issuer, issuerName, patient, person, state },
+}: {
+  terms: SharedGrant;
+}) {
+  const name = issuer === patient ? patientText(person, patient) : personText(issuerName, issuer);
+  return (
+    <Panel title={t(message === '' ? 'patient.messages.with' : 'doctor.granted.message', { name })}>
+      {message === '' ? null : (
+        <p class="said">
+          <Data>{message}</Data>
+        </p>
+      )}
+      <Advice grant={id} name={name} isRunning={state === 'running'} />
+    </Panel>
   );
 }
 

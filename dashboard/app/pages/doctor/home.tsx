@@ -50,11 +50,12 @@ export function Page() {
 function Waiting({ view }: { view: DoctorHome }) {
   const { requests, shared, emergencies } = view;
   const messages = waiting.value['/doctor/messages'] ?? 0;
+  const answers = waiting.value['/doctor/delegations'] ?? 0;
   useFirstSign(() => void import('../../state/follow-waiting.ts'));
   const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
   return (
     <Panel title={t('doctor.home.waiting')}>
-      {messages + requests + shared + emergencies + sealed === 0 ? (
+      {messages + answers + requests + shared + emergencies + sealed === 0 ? (
         <p class="soft">{t('doctor.home.waiting.none')}</p>
       ) : null}
       <ul class="numbered">
@@ -82,6 +83,11 @@ function Waiting({ view }: { view: DoctorHome }) {
         {messages === 0 ? null : (
           <li>
             <Link to="/doctor/messages">{t('patient.messages.unread', { count: messages })}</Link>
+          </li>
+        )}
+        {answers === 0 ? null : (
+          <li>
+            <Link to="/doctor/delegations">{t('doctor.home.answers', { count: answers })}</Link>
           </li>
         )}
       </ul>

@@ -8,10 +8,12 @@ import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { StateTag } from './delegations.tsx';
 import { patientText, personText } from '../parts/names.ts';
+import { UnreadTag, useUnread } from '../contact/advice.tsx';
 
 /** What others share with this doctor, under which condition and until when. */
 export function Page() {
   const state = useCall('doctor.shared', undefined);
+  const unread = useUnread();
   return (
     <Frame title={t('doctor.shared.title')} lead={t('doctor.shared.lead')} isWide>
       <Ready state={state}>
@@ -25,7 +27,7 @@ export function Page() {
             <Panel>
               <ul class="lines">
                 {grants.map((grant) => (
-                  <Line key={grant.id} grant={grant} />
+                  <Line key={grant.id} grant={grant} unread={unread[grant.id]} />
                 ))}
               </ul>
             </Panel>
@@ -36,18 +38,18 @@ export function Page() {
   );
 }
 
-function Line({ grant }: { grant: SharedGrant }) {
+function Line({ grant, unread }: { grant: SharedGrant; unread: number | undefined }) {
   const { id, issuer, issuerName, home, patient, person, message, purpose, categories, expiresAtMs, state } =
     grant;
   const name = <Data>{patientText(person, patient)}</Data>;
   return (
     <li>
       <span class="line-title">
-        {state === 'running' ? <Link to={`/doctor/shared/${id}`}>{name}</Link> : name}
+        {state === 'running' || unread !== undefined ? <Link to={`/doctor/shared/${id}`}>{name}</Link> : name}
         {person.born === '' ? null : <span class="soft"> {said({ date: person.born })}</span>}
       </span>
       <span class="line-end">
-        <StateTag state={state} />
+        <UnreadTag unread={unread} /> <StateTag state={state} />
       </span>
       <span class="line-facts">
         <span>

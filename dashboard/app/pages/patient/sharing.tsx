@@ -10,9 +10,12 @@ import { periodText } from '../parts/share-period.ts';
 import { useQuestion } from '../../state/use-question.ts';
 import { TakeBack } from '../parts/take-back.tsx';
 import { personText } from '../parts/names.ts';
+import { Answers, useUnread } from '../contact/advice.tsx';
+import type { Unread } from '../contact/advice.tsx';
 
 export function Page() {
   const state = useCall('patient.grants', undefined);
+  const unread = useUnread();
   const { asked, ask, height, ...answer } = useQuestion<GrantLine>(state.reload);
   const actions = (
     <Link to="/patient/sharing/new" kind="primary">
@@ -28,12 +31,14 @@ export function Page() {
             <Group
               title={t('patient.sharing.running')}
               grants={grants.filter(({ state: is }) => is === 'running')}
+              unread={unread}
               onRevoke={ask}
               isFirst
             />
             <Group
               title={t('patient.sharing.former')}
               grants={grants.filter(({ state: is }) => is !== 'running')}
+              unread={unread}
             />
           </>
         )}
@@ -53,6 +58,7 @@ export function Page() {
 function Group(props: {
   title: string;
   grants: readonly GrantLine[];
+  unread: Unread;
   onRevoke?: (grant: GrantLine) => void;
   isFirst?: boolean;
 }) {
@@ -67,7 +73,7 @@ function Group(props: {
     <section class="stack" aria-label={props.title}>
       <h2>{props.title}</h2>
       {props.grants.map((grant) => (
-        <GrantPanel key={grant.id} grant={grant} onRevoke={props.onRevoke} />
+        <GrantPanel key={grant.id} grant={grant} unread={props.unread[grant.id]} onRevoke={props.onRevoke} />
       ))}
     </section>
   );
@@ -75,9 +81,11 @@ function Group(props: {
 
 function GrantPanel({
   grant,
+  unread,
   onRevoke,
 }: {
   grant: GrantLine;
+  unread: number | undefined;
   onRevoke: ((grant: GrantLine) => void) | undefined;
 }) {
   const name = personText(grant.delegateName, grant.delegate);
@@ -107,6 +115,7 @@ function GrantPanel({
             : [{ label: t('patient.sharing.why'), value: purposeName(grant.purpose) }]),
         ]}
       />
+      <Answers grant={grant.id} name={name} isRunning={grant.state === 'running'} unread={unread} />
       {onRevoke === undefined ? null : (
         <Button
           kind="danger"

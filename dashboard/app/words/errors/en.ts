@@ -72,6 +72,15 @@ export const words = {
   'error.unavailable.action': 'Try again in a few seconds.',
   'error.unavailable.mail.message': 'The mail could not be sent.',
   'error.unavailable.mail.action': 'Try again later, or tell your institution.',
+  'error.unavailable.advice.message':
+    'The other person’s institution is out of reach, so your answer may not have arrived.',
+  'error.unavailable.advice.safe': 'What you wrote is still in the form. Sent again, it arrives once.',
+  'error.unavailable.advice.action': 'Send it again later, or call.',
+  'error.forbidden.advice.message':
+    'Nothing can be written any more: the share is over, or an account is closed.',
+  'error.forbidden.advice.action': 'Call instead.',
+  'error.quota-reached.advice.message': 'You have written as many answers as one share takes.',
+  'error.quota-reached.advice.action': 'Call, or go on under a new share.',
   'error.internal.message': 'The computer of your institution made a mistake while it answered.',
   'error.internal.safe':
     'Records are sealed before they leave this browser, and a change is taken as a whole or not at all.',

@@ -27,6 +27,7 @@ import { joined, NOTHING, openFinds, receivedShare, receivedShares, searchParts 
 import type { Opening, Received, SharedFind } from './received.ts';
 import { patientsByName } from './known.ts';
 import { optionsOf } from '../call-options.ts';
+import { markShareSeen } from './new-shares.ts';
 
 /** What is shared with this doctor, with what its opened terms say. */
 export interface SharedGrant {
@@ -39,7 +40,7 @@ export interface SharedGrant {
   issuer: string;
   issuerName: string;
   issuerRole: string;
-  /** Where an answer reaches a doctor; empty for a patient, whose application is nobody's. */
+  /** How else a doctor is reached; empty for a patient, whose application is nobody's. */
   issuerContact: string;
   home: string;
   createdMs: number;
@@ -98,7 +99,9 @@ export async function shared(context: WorkerContext): Promise<SharedGrant[]> {
 }
 
 export async function sharedGrant(context: WorkerContext, input: { grant: string }): Promise<SharedGrant> {
-  return shareLine(context, await shareIn(context, input.grant));
+  const share = await shareIn(context, input.grant);
+  await markShareSeen(context.signedIn().client, share.parts);
+  return shareLine(context, share);
 }
 
 const shareIn = (context: WorkerContext, grant: string): Promise<Received> =>

@@ -52,12 +52,17 @@ async function waitingFor(self: Self): Promise<Pick<HomeView, 'requests' | 'assi
 }
 
 export async function countWaiting(context: WorkerContext): Promise<Record<string, number>> {
-  const [{ emergencies, requests, assignments }, unread] = await Promise.all([
+  const [{ emergencies, requests, assignments }, unread, answers] = await Promise.all([
     waitingFor(selfOf(context)),
     import('../contact/unread.ts').then(({ unreadMessages }) => unreadMessages(context)),
+    import('../contact/advice.ts').then(async ({ adviceThreads, unreadIn }) => {
+      const own = context.signedIn().person.id;
+      return unreadIn((await adviceThreads(context)).filter(({ patient }) => toHex(patient) === own));
+    }),
   ]);
   return {
     '/patient/messages': unread,
+    '/patient/sharing': answers,
     '/patient/emergency': emergencies,
     '/patient/requests': requests,
     '/patient/doctors': assignments,

@@ -30,4 +30,14 @@ export const messageWords: Translation<typeof en> = {
   'patient.messages.sending': 'جار إرسال الرسالة',
   'patient.messages.sent': 'أُرسلت الرسالة',
   'patient.messages.back': 'كل الرسائل',
+  'patient.advice.answers': 'رد من {name}',
+  'patient.advice.text': 'ردك على {name}',
+  'patient.advice.readers': 'لا يقرؤه غيركما، وليس جزءا من السجل. ما لا يحتمل الانتظار يحتاج إلى اتصال.',
+  'patient.advice.send': 'أرسل الرد',
+  'patient.advice.unopened': {
+    one: 'رسالة واحدة يتعذر فتحها. اطلبها مجددا.',
+    two: 'رسالتان يتعذر فتحهما. اطلبهما مجددا.',
+    few: '{count} رسائل يتعذر فتحها. اطلبها مجددا.',
+    other: '{count} رسالة يتعذر فتحها. اطلبها مجددا.',
+  },
 };

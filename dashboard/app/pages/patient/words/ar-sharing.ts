@@ -93,7 +93,7 @@ export const sharingWords: Translation<typeof en> = {
   'patient.share.until.wrong': 'اختر يوما من الغد وحتى سنة',
   'patient.share.message': 'رسالة',
   'patient.share.message.hint':
-    'اختياري. ما ينبغي أن ينظر إليه، وكيف يصل إليك: لا يستطيع الرد هنا. لا يقرؤها غيره.',
+    'اختياري. ما ينبغي أن ينظر إليه. لا يقرؤها غيره؛ ويستطيع الطبيب الرد، فتجد الرد عند المشاركة.',
   'patient.share.sign': 'وقّع وشارك',
   'patient.share.before': 'ماذا يعني هذا',
   'patient.share.before.does': 'يستطيع {name} البحث في ما حددته وفتحه حتى {date}. يكتب كل فتح سطرا تراه.',

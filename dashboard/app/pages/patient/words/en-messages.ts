@@ -33,4 +33,13 @@ export const messageWords = {
   'patient.messages.sending': 'sending the message',
   'patient.messages.sent': 'The message was sent',
   'patient.messages.back': 'All messages',
+  'patient.advice.answers': 'Answer from {name}',
+  'patient.advice.text': 'Your answer to {name}',
+  'patient.advice.readers':
+    'Only the two of you can read it, and it is no part of the record. What can not wait needs a call.',
+  'patient.advice.send': 'Send the answer',
+  'patient.advice.unopened': {
+    one: '{count} message can not be opened. Ask for it again.',
+    other: '{count} messages can not be opened. Ask for them again.',
+  },
 };

@@ -90,7 +90,7 @@ export const sharingWords = {
   'patient.share.until.wrong': 'Choose a day from tomorrow on, within a year',
   'patient.share.message': 'Message',
   'patient.share.message.hint':
-    'Optional. What they should look at, and how they reach you: they can not answer here. Only they can read it.',
+    'Optional. What they should look at. Only they can read it; a doctor can answer, and you find the answer with the share.',
   'patient.share.sign': 'Sign and share',
   'patient.share.before': 'What this means',
   'patient.share.before.does':
