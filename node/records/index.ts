@@ -91,6 +91,8 @@ export {
 export type { VitalSign } from './vital-sign-codes.ts';
 export { decodeSamples, encodeSamples } from './sampled-data.ts';
 export * from './reading/index.ts';
+export { cohortTable } from './cohort-table.ts';
+export type { CohortRow } from './cohort-table.ts';
 export { exportForResearch } from './research-export.ts';
 export type { ResearchReport } from './research-export.ts';
 export { safeHarborFindings } from './safe-harbor-findings.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { exportForResearch, safeHarborFindings } from '#node/records';
+import { cohortTable, exportForResearch, safeHarborFindings } from '#node/records';
 import type { Resource } from '#node/records';
 
 const exported = async (resources: readonly Resource[], dates?: 'moved') => {
@@ -171,5 +171,54 @@ describe('a study that may have days', () => {
     expect(report.refused).toEqual([]);
     // Whoever did not ask for it gets none past the second look.
     expect(resources.flatMap((one) => safeHarborFindings(one))).toHaveLength(3);
+  });
+});
+
+describe('the table of a cohort', () => {
+  const tableOf = async (...resources: Resource[]) => {
+    const { rows, csv } = cohortTable(
+      (await exported([patient, ...resources])).resources,
+      Date.UTC(2026, 10, 22),
+    );
+    return { rows, lines: csv.join('').trimEnd().split('\r\n') };
+  };
+  const valued = (more: object): Resource => ({
+    ...pulse,
+    valueQuantity: { ...pulse.valueQuantity, ...more },
+  });
+
+  it('sums up single values and rows of samples, under the pseudonym and with the year alone', async () => {
+    const { valueQuantity, ...rest } = pulse;
+    const origin = { ...valueQuantity, value: 0 };
+    const sampled = { ...rest, valueSampledData: { origin, period: 1000, dimensions: 1, data: '60 E 109' } };
+    const { rows, lines } = await tableOf(pulse, sampled);
+    const person = '01'.repeat(12);
+    const about = {
+      person,
+      sex: 'female',
+      born: '1958',
+      system: 'http://loinc.org',
+      code: '8867-4',
+      unit: '/min',
+    };
+    expect(rows).toEqual([{ ...about, count: 3, lowest: 60, mean: 80, highest: 109 }]);
+    const head = `${Object.values(about).join(',')},2026,`;
+    expect(lines.slice(1)).toEqual([71, 60, 109].map((value) => `${head},${value}`));
+  });
+
+  it('mixes no units, counts no limit as a value, and nothing that was struck out', async () => {
+    const struck = { ...valued({ value: 200 }), status: 'entered-in-error' };
+    const limit = valued({ value: 20, comparator: '<' });
+    const { rows, lines } = await tableOf(pulse, struck, limit, valued({ value: 1.2, code: '/s' }));
+    expect(rows.map(({ unit, count, mean }) => [unit, count, mean])).toEqual([
+      ['/min', 1, 71],
+      ['/s', 1, 1.2],
+    ]);
+    expect(lines.slice(1).map((line) => line.split(',').slice(-2).join(''))).toEqual(['71', '<20', '1.2']);
+  });
+
+  it('gives a spreadsheet no formula', async () => {
+    const { lines } = await tableOf(valued({ code: '=A1,"x"', value: -1 }));
+    expect(lines[1]).toMatch(/,"'=A1,""x""",2026,,-1$/);
   });
 });
