@@ -14,6 +14,7 @@ import { accountHandlers } from '../accounts/handlers.ts';
 import { adviceHandlers } from '../accounts/advice-handlers.ts';
 import { agentWords } from '../accounts/agent.ts';
 import type { AccountHandlerParts } from '../accounts/handlers.ts';
+import { recoveredHandler } from '../accounts/recovered-handler.ts';
 import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#node/client';
 import type { NodeStatus } from '#node/client';
 import { ServiceError } from '#node/services';
@@ -52,6 +53,7 @@ export function createHandlers(parts: HandlerParts): Handlers {
     ...identityHandlers(parts),
     ...accountHandlers(parts),
     ...adviceHandlers(parts.services),
+    ...recoveredHandler(parts.services),
     ...mailHandlers(parts.mailing),
   };
 }

@@ -40,7 +40,12 @@ export interface PipelineParts {
 }
 
 /** Where somebody without a session tries secrets. */
-const DOORS: ReadonlySet<string> = new Set(['/session/challenge', '/unlock', '/unlock/evaluations']);
+const DOORS: ReadonlySet<string> = new Set([
+  '/session/challenge',
+  '/unlock',
+  '/unlock/evaluations',
+  '/unlock/recovered',
+]);
 
 /** A handler of one route, whichever its body. */
 export type AnyHandler = (call: Call<never>) => Answer | Promise<Answer>;

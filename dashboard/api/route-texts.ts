@@ -35,6 +35,7 @@ export const ROUTE_TEXTS: Readonly<Record<RouteKey, string>> = {
   'DELETE /mail': 'Have the institution forget the address.',
   'POST /unlock': 'Fetch the wrapped key of an account.',
   'POST /unlock/evaluations': 'Have other institutions harden a passphrase.',
+  'POST /unlock/recovered': 'The account to which a recovery gave these keys; null for none.',
   'POST /transactions': 'Submit a signed transaction; answers when it is committed.',
   'POST /state': 'Entries of the ledger’s state, with proof.',
   'POST /directory': 'Who registered where, and what was decided about whom, newest first, with proof.',

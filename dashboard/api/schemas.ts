@@ -32,6 +32,8 @@ import {
   receiptsRequestSchema,
   storeReadRequestSchema,
   receiptsSchema,
+  recoveredRequestSchema,
+  recoveredSchema,
   refusalsSchema,
   releasesRequestSchema,
   sessionRequestSchema,
@@ -88,6 +90,7 @@ export const REQUEST_SCHEMAS = {
   mailCodeSchema,
   adviceRequestSchema,
   adviceReadRequestSchema,
+  recoveredRequestSchema,
 } as const;
 
 /** The same for answers. */
@@ -123,6 +126,7 @@ export const RESPONSE_SCHEMAS = {
   mailAskedSchema,
   adviceThreadsSchema,
   adviceNotesSchema,
+  recoveredSchema,
 } as const;
 
 export type Route = (typeof ROUTES)[number];

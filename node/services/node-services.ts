@@ -32,6 +32,7 @@ import { collectHardenings } from './hardening.ts';
 import { collectIdentities } from './identity.ts';
 import type { IdentityOracle } from './identity-oracle.ts';
 import { Looks } from './looks.ts';
+import { RecoveredAccounts } from './recovered-accounts.ts';
 import { ServiceError } from './services.ts';
 import type {
   Account,
@@ -83,6 +84,8 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
   const get = (key: Uint8Array): Uint8Array | undefined => readsOf(application.state)(key);
   const looks = new Looks(init);
   application.onCommit(({ events }) => looks.committed(events));
+  const recovered = new RecoveredAccounts(store, get);
+  application.onCommit(({ events }) => recovered.committed(events));
   const tagIndex = new TagIndex({ recordLog: init.recordLog, state: () => application.state });
   const holders: ConversionsInit = {
     ...init,
@@ -122,6 +125,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       return concernsIn(found.block, { nodeId: init.nodeId, get, decode: application.decode });
     },
     account: (id) => accountOf(get, id),
+    recoveredAccount: (keys) => recovered.find(keys),
     ...storeCalls(init),
     receipts: async (args, { signal }) => {
       try {

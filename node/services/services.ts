@@ -57,6 +57,8 @@ export interface NodeServices {
   concerns(height: number): Concern[];
   /** Who an id is at the newest height: a person, or an enrolled device. */
   account(id: Uint8Array): Account | undefined;
+  /** The person to whom a recovery gave the keys of this hash (`personIdOf`). */
+  recoveredAccount(keys: Uint8Array): Uint8Array | undefined;
   /**
    * Stores blocks durably; `person` answers for them until a committed transaction names them.
    * @throws ServiceError `storage-full`, `quota-reached`, `forbidden` for what was erased

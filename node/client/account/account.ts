@@ -111,7 +111,12 @@ export async function unlockAccount(
   } catch (error) {
     const isAbsent = error instanceof CryptoError && error.code === 'open-failed';
     if (unlock.kind !== 'recovery-code' || !isAbsent) throw error;
-    return derivePersonKeys(node.backend, rootFromRecoveryCode(unlock.code));
+    const { keysOfRecovered } = await import('./recovered-account.ts');
+    return await keysOfRecovered(
+      api,
+      derivePersonKeys(node.backend, rootFromRecoveryCode(unlock.code)),
+      options,
+    );
   } finally {
     wipe(secrets.key);
   }

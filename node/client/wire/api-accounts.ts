@@ -40,6 +40,10 @@ export const unlockRequestSchema = object({ lookup: hex32 });
  */
 export const unlockedSchema = object({ box: base64Url, isFormer: optional(bool()) });
 
+/** `keys`: the hash of the public keys that a recovery gave, made as an id is. */
+export const recoveredRequestSchema = object({ keys: hex32 });
+export const recoveredSchema = object({ person: nullable(hex32) });
+
 /** What a passphrase gives, blinded, for other institutions to evaluate; all of them for a new passphrase. */
 export const hardeningRequestSchema = object({ blinded: hex32, isNew: bool() });
 /** `hasFormer`: there are passphrases here that no other institution takes part in yet. */

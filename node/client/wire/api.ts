@@ -308,6 +308,13 @@ export const ROUTES = [
     request: 'hardeningRequestSchema',
     response: 'hardeningSchema',
   },
+  {
+    method: 'POST',
+    path: '/unlock/recovered',
+    access: 'public',
+    request: 'recoveredRequestSchema',
+    response: 'recoveredSchema',
+  },
   /** Only `person.register` is taken without a session; everything else needs the sender's own session. */
   {
     method: 'POST',

@@ -60,6 +60,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'DELETE /mail': 'nothing',
   'POST /unlock': 'nothing',
   'POST /unlock/evaluations': 'nothing',
+  'POST /unlock/recovered': 'pseudonyms',
   'GET /identity/key': 'nothing',
   'POST /identity/evaluations': 'nothing',
   '/phr/advice/1.0.0': 'nothing',

@@ -238,6 +238,10 @@ export class FakeServices implements NodeServices {
     return this.news.get(height) ?? [];
   }
 
+  recoveredAccount(keys: Uint8Array): undefined {
+    this.#note('recoveredAccount', keys);
+  }
+
   readonly advice: NodeServices['advice'] = {
     threads: (reader) => {
       this.#note('advice', reader);

@@ -128,6 +128,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
     status: () => 200,
   },
   'POST /unlock': { ask: ({ lookup }) => to('POST', '/unlock', { lookup }), status: () => 200 },
+  'POST /unlock/recovered': nobodys('POST /unlock/recovered'),
   'POST /transactions': {
     ask: ({ name }) => to('POST', '/transactions', transactionOf('record.anchor', name)),
     status: forOwn(200, 403),

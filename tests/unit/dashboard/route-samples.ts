@@ -33,6 +33,7 @@ const BODIES: Record<string, unknown> = {
   '/mail': { address: 'maria@mail.example', topics: ['emergency'], language: 'en' },
   '/mail/confirmation': { code: '123456' },
   '/unlock': { lookup: hexOf('lookup') },
+  '/unlock/recovered': { keys: hexOf('keys') },
   '/unlock/evaluations': { blinded: hexOf('blinded'), isNew: false },
 };
 

@@ -1,0 +1,14 @@
+import { fromHex, toHex } from '#crypto';
+import type { NodeServices } from '#node/services';
+import { json } from '../api/call.ts';
+import type { Handlers } from '../api/call.ts';
+
+/** For who has the new code of a recovery, and no session yet: the hash of its keys is not to be guessed. */
+export const recoveredHandler = (
+  services: Pick<NodeServices, 'recoveredAccount'>,
+): Pick<Handlers, 'POST /unlock/recovered'> => ({
+  'POST /unlock/recovered': ({ body }) => {
+    const person = services.recoveredAccount(fromHex(body.keys));
+    return json({ person: person === undefined ? null : toHex(person) });
+  },
+});
