@@ -231,14 +231,22 @@ describe('a doctor in charge', () => {
     await alice.getByText(say('doctor.delegate.done')).waitFor();
 
     const bob = await doctorAt('bob', 'east');
-    await go(bob, '/doctor/shared');
+    await bob.getByRole('link', { name: say('doctor.shared.title') }).click();
+    await bob.waitForFunction(() => document.title.startsWith('(1) '));
     await bob.getByRole('link', { name: 'KELLER, Maria' }).click();
     await bob.getByText('Please watch the potassium.').waitFor();
+    await bob.getByLabel('Your answer to Alice Brunner').focus();
+    await bob.keyboard.type('Stop the spironolactone.');
+    await bob.keyboard.press('Tab');
+    await bob.keyboard.press('Enter');
+    await bob.getByRole('log').getByText('Stop the spironolactone.').waitFor();
+    await bob.waitForFunction(() => !document.title.startsWith('('));
     await bob.getByRole('button', { name: say('doctor.granted.search') }).click();
     await bob.getByRole('heading', { name: '1 record found' }).waitFor();
     await bob.getByRole('button', { name: 'Open it' }).click();
     await bob.getByText('1 record was opened').waitFor();
     expect(await bob.getByText('6.1 mmol/L').first().isVisible()).toBe(true);
+    await bob.getByText(say('doctor.opened.details')).click();
     const saving = bob.waitForEvent('download');
     await bob.getByRole('button', { name: say('doctor.opened.receipt') }).click();
     const receipt = await (await saving).path();
@@ -264,8 +272,25 @@ describe('a doctor in charge', () => {
     await stranger.getByText(say('public.verify.not')).waitFor();
     await context.close();
 
-    await go(alice, '/doctor/delegations');
-    await alice.getByRole('button', { name: 'Take back: Bob Okoye' }).click();
+    // His answer has come from his institution to hers, is counted, and goes into the record.
+    await go(alice, '/doctor');
+    await alice.getByRole('link', { name: '1 answer from a colleague' }).click();
+    await alice.locator('summary', { hasText: 'Answer from Bob Okoye' }).press('Enter');
+    await alice.getByRole('log').getByText('Stop the spironolactone.').waitFor();
+    await alice.waitForFunction(() => !document.title.startsWith('('));
+    expect(await objections(alice)).toEqual([]);
+    await alice.getByRole('button', { name: say('doctor.advice.add') }).press('Enter');
+    await alice.getByText(say('doctor.note.done')).waitFor();
+
+    // A question that is left gives the focus back.
+    const takeBack = alice.getByRole('button', { name: 'Take back: Bob Okoye' });
+    await takeBack.press('Enter');
+    await alice
+      .getByRole('dialog')
+      .getByRole('button', { name: say('design.cancel') })
+      .press('Enter');
+    await alice.getByRole('dialog').waitFor({ state: 'detached' });
+    await alice.keyboard.press('Enter');
     await alice
       .getByRole('dialog')
       .getByRole('button', { name: say('patient.sharing.revoke'), exact: true })
@@ -346,6 +371,7 @@ describe('a doctor in charge', () => {
     await bob.getByText(say('doctor.emergency.running')).waitFor();
     await bob.getByRole('button', { name: say('doctor.emergency.open') }).click();
     await bob.getByText('Latex, severe').first().waitFor();
+    await bob.getByText(say('doctor.opened.details')).click();
     expect(await bob.getByRole('button', { name: say('doctor.opened.receipt') }).count()).toBeGreaterThan(0);
     expect(await objections(bob)).toEqual([]);
     const { lines } = await administrator.audit.whoHasSeen(maria.keys.id);

@@ -57,6 +57,7 @@ describe('an emergency at night, with one node dead', () => {
     const page = of(bob);
     await press(page, say('design.continue'));
     await page.locator('.error-summary').getByText(say('doctor.emergency.reason.missing')).waitFor();
+    await page.getByLabel(say('doctor.emergency.name')).fill('Maria Keller');
     await page.getByLabel(say('clinical.purpose.BTG')).check();
     await page.getByLabel(say('doctor.emergency.text')).fill(REASON);
     await press(page, say('design.continue'));
@@ -82,7 +83,8 @@ describe('an emergency at night, with one node dead', () => {
     await vouching.getByRole('link', { name: say('administrator.home.countersign') }).click();
     await vouching.getByText('Bob Whitfield').first().waitFor();
     // Who vouches and who judges read why, before they do.
-    await vouching.getByText(REASON).waitFor();
+    await vouching.getByText(REASON, { exact: true }).waitFor();
+    await vouching.getByRole('heading', { name: /Bob Whitfield.*Maria Keller/ }).waitFor();
     await press(vouching, say('administrator.emergency.countersign'));
     await press(vouching.getByRole('dialog'), 'Vouch for it');
     await of(bob).getByText(say('doctor.emergency.running')).waitFor();
@@ -96,6 +98,7 @@ describe('an emergency at night, with one node dead', () => {
     expect(await page.getByText(say('doctor.opened.refusals')).first().locator('..').innerText()).toContain(
       'west',
     );
+    await page.getByText(say('doctor.opened.details')).click();
     expect(await page.getByRole('button', { name: say('doctor.opened.receipt') }).count()).toBeGreaterThan(0);
   });
 

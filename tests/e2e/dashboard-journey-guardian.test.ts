@@ -77,7 +77,7 @@ describe('a guardian', () => {
     await enter(hers, 'gwen', 'patient');
     await arrive(hers, '/patient/guardians');
     const wards = hers.getByRole('region', { name: say('ties.guardian.wards') });
-    await wards.getByText('Nothing is sealed to you yet').waitFor();
+    await wards.getByText(say('ties.guardian.ward.keys')).waitFor();
     expect(await wards.getByRole('link', { name: say('patient.home.records') }).count()).toBe(0);
 
     await press(page, say('ties.guardian.seal'));

@@ -36,7 +36,7 @@ async function ask(page: Page): Promise<void> {
   await page.getByLabel(say('public.register.sex.female')).check();
   await press(page, say('design.continue'));
   await press(page, say('design.continue'));
-  await page.getByText('What you entered is sealed to the administrators of').waitFor();
+  await page.getByText('Only you and the administrators of').waitFor();
   await press(page, say('ties.moving.submit'));
   await page.getByText(AGREED).waitFor();
   await page.getByRole('heading', { name: /You ask .*south.* to receive you/ }).waitFor();

@@ -147,6 +147,7 @@ describe('from registration to the end of a delegation', () => {
       .getByText(/148.*96/)
       .first()
       .waitFor();
+    await reading.getByText(say('doctor.opened.details')).click();
     expect(await reading.getByRole('button', { name: say('doctor.opened.receipt') }).count()).toBe(1);
   });
 
@@ -161,7 +162,8 @@ describe('from registration to the end of a delegation', () => {
     await of(maria)
       .getByRole('heading', { level: 1, name: say('patient.line.title') })
       .waitFor();
-    expect(await of(maria).locator('.summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
+    await of(maria).getByText(say('patient.line.proof')).click();
+    expect(await of(maria).locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
   });
 
   it('after the patient has taken it back, the next opening is refused in words that say why', async () => {

@@ -30,9 +30,13 @@ afterAll(async () => time?.close());
 
 /** Makes new keys at a device that knows nothing. @returns the file for the office, its letters, the code on paper */
 async function askForNewKeys(): Promise<{ file: string; letters: string; code: string }> {
+  // The office finds her by name: nobody types the number of her account.
+  await arrive(of(first), '/administrator/people');
+  await of(first).getByRole('link', { name: 'KELLER, Maria' }).click();
+  await of(first).getByText(say('administrator.lost.title')).click();
+  const link = await of(first).getByText('/recover/clinic#').innerText();
   const page = await time.window('north');
-  await page.goto('/recover/clinic');
-  await page.getByLabel(say('public.recover.number')).fill(id);
+  await page.goto(link);
   await press(page, say('public.recover.clinic.action'));
   const saving = page.waitForEvent('download');
   await press(page, say('public.recover.clinic.save'));
@@ -141,7 +145,7 @@ describe('a lost phone', () => {
     await later.getByText(say('administrator.recovery.none')).waitFor();
   });
 
-  it('her new code opens the account, the old one does not, and what stays sealed is said in words', async () => {
+  it('her new code alone opens the account, the old one does not, and what stays sealed is said in words', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
     await page.getByLabel(say('public.sheet.title'), { exact: true }).fill(code);
@@ -151,7 +155,6 @@ describe('a lost phone', () => {
       .first()
       .waitFor();
     await page.getByLabel(say('public.sheet.title'), { exact: true }).fill(newCode);
-    await page.getByLabel(say('public.recover.number')).fill(id);
     await press(page, say('public.recover.action'));
     await page.getByRole('heading', { level: 1, name: say('public.recover.inside') }).waitFor();
     await page.getByLabel(say('public.sign-in.name')).fill('maria-new');

@@ -325,7 +325,8 @@ describe('who has seen my data', () => {
     await line.click();
     await heading('One line of the list').waitFor();
     await page.getByText(say('patient.line.unknown')).waitFor();
-    expect(await page.locator('.summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
+    await page.getByText(say('patient.line.proof')).click();
+    expect(await page.locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
   });
 
   it('leaves the browser as a file that proves itself, and as a table', async () => {

@@ -134,6 +134,10 @@ function researcherAtWork(): void {
         .map((line): unknown => JSON.parse(line));
       expect(resources.flatMap((one) => safeHarborFindings(one))).toEqual([]);
       expect(text).toContain('valueSampledData');
+      const table = page.getByRole('table', { name: say('researcher.cohort.title') });
+      const pulses = table.getByRole('row').filter({ hasText: say('clinical.sign.8867-4') });
+      const pseudonyms = await pulses.getByRole('rowheader').allInnerTexts();
+      expect(pseudonyms.filter((one) => text.includes(`Patient/${one}`))).toHaveLength(3);
       for (const { family, birthDate } of CLINIC_PEOPLE.filter(({ role }) => role === 'patient')) {
         expect(text).not.toContain(family);
         expect(text).not.toContain(birthDate);

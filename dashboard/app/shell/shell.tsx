@@ -15,6 +15,8 @@ import { PendingLines } from './pending-lines.tsx';
 import { RecoveryWarning } from './recovery-warning.tsx';
 import { watchPrinting } from './print-report.ts';
 
+const COUNT_AFTER_MS = 10_000;
+
 /** The node says that the session is over: blurred at once, and the worker wipes the keys. */
 function endSession(isClosed: boolean): void {
   const now = session.value;
@@ -51,8 +53,11 @@ export function Shell() {
   useEffect(() => {
     if (person === undefined) return;
     refollowNetwork();
-    // What waits stands on the first page too: its count in the menu comes once she begins to do something.
-    window.addEventListener('click', () => void import('../state/follow-waiting.ts'), { once: true });
+    // What waits stands on the first page too: its count in the menu comes once she does something, or only looks on.
+    const count = (): void => void import('../state/follow-waiting.ts');
+    window.addEventListener('click', count, { once: true });
+    const timer = window.setTimeout(count, COUNT_AFTER_MS);
+    return () => window.clearTimeout(timer);
   }, [person]);
   useEffect(() => {
     // The menu speaks with the words of the role, which come when the role is known.

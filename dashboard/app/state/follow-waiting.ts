@@ -7,6 +7,8 @@ import { news, NOTIFY, waiting } from './waiting.ts';
 const CALM_MS = 2_000;
 /** Whose things were counted last: what waited when she signed in is on the page that she sees. */
 let person = '';
+/** Counts that were begun, and the newest of them that was taken: a slow one must not bring back what has been read since. */
+let [begun, taken] = [0, 0];
 
 /** What waits now: at once, for who has just looked at it. */
 export async function count(): Promise<void> {
@@ -16,8 +18,10 @@ export async function count(): Promise<void> {
   if (role === 'researcher') return;
   // Nobody looks, and nobody wants to be told.
   if (document.hidden && localStorage.getItem(NOTIFY) !== 'on') return;
+  const turn = (begun += 1);
   const found = await call(`${role}.waiting`, undefined).catch(() => undefined);
-  if (found === undefined || session.peek() !== now) return;
+  if (found === undefined || session.peek() !== now || turn < taken) return;
+  taken = turn;
   const [before, isFirst] = [waiting.peek(), person !== now.person.id];
   person = now.person.id;
   if (JSON.stringify(before) === JSON.stringify(found)) return;

@@ -5,6 +5,9 @@ import { ClientError, mapConcurrently, mayReview } from '#node/client';
 import type { CallOptions, PhrClient } from '#node/client';
 import { idOf, institutionName, namesOf } from './directory.ts';
 import type { WorkerContext } from './context.ts';
+import { reasonIn } from './emergency-text.ts';
+import { timesAt } from './block-times.ts';
+import type { PersonView } from './record/person.ts';
 
 /** Of each list: all that may still run or wait, and what was asked for of late. */
 export const EMERGENCIES_LOOKED_AT = 128;
@@ -22,13 +25,16 @@ export interface EmergencyLine {
   reason: string;
   /** What the doctor wrote; null when it was not sealed to the reader, or does not open. */
   text: string | null;
+  /** Whom the doctor says that it is about. */
+  about: PersonView | null;
   requestedAtMs: number;
   requestedHeight: number;
   lifetimeMs: number;
   phase: string;
   countersignedBy: string;
   expiresAtMs: number | null;
-  endedHeight: number | null;
+  /** Null unless somebody ended it; 0 when the time is out of reach. */
+  endedAtMs: number | null;
   /** One review against it counts. */
   verdict: string | null;
   /** Everybody who reviewed it. */
@@ -94,6 +100,8 @@ export async function emergencyLines(
   const texts = await mapConcurrently(concerns, async ({ emergency: { id, text } }) =>
     text === null ? null : await reasonOf(client, id, options),
   );
+  const ends = concerns.flatMap(({ emergency }) => emergency.endedHeight ?? []);
+  const timeOf = await timesAt(client, ends, options);
   const nameOf = (id: Uint8Array | null): string => (id === null ? '' : (names.get(toHex(id)) ?? ''));
   const lines = concerns.map(({ emergency: one, doctor, patient, may }, i) => ({
     id: toHex(one.id),
@@ -104,7 +112,8 @@ export async function emergencyLines(
     doctorName: nameOf(one.doctor),
     doctorHome: institutionName(client, doctor.home),
     reason: one.reason,
-    text: texts[i] ?? null,
+    text: texts[i]?.text ?? null,
+    about: texts[i]?.about ?? null,
     requestedAtMs: one.timeMs,
     requestedHeight: one.height,
     lifetimeMs: one.lifetimeMs,
@@ -112,7 +121,7 @@ export async function emergencyLines(
     countersignedBy:
       one.countersignedBy === null ? '' : nameOr(nameOf(one.countersignedBy), one.countersignedBy),
     expiresAtMs: one.expiresAtMs,
-    endedHeight: one.endedHeight,
+    endedAtMs: one.endedHeight === null ? null : timeOf(one.endedHeight),
     verdict: verdictOf(one.reviews),
     reviewedBy: one.reviews.map(({ by }) => nameOr(nameOf(by), by)).join(', '),
     may: { countersign: may.countersign, end: may.end, review: may.review },
@@ -125,10 +134,10 @@ export async function reasonOf(
   client: PhrClient,
   emergency: Uint8Array,
   options: CallOptions,
-): Promise<string | null> {
+): Promise<ReturnType<typeof reasonIn> | null> {
   try {
     const reason = await client.emergencies.reason(emergency, options);
-    return reason.kind === 'text' ? reason.text : null;
+    return reason.kind === 'text' ? reasonIn(reason.text) : null;
   } catch (error) {
     if (error instanceof ClientError && options.signal?.aborted !== true) return null;
     throw error;

@@ -24,7 +24,6 @@ type Reading =
   | 'account.verify-proof'
   | `auditor.${'events' | 'export' | 'verify'}`
   | 'contact.conversation'
-  | 'doctor.shared-grant'
   | 'patient.audit'
   | 'patient.request'
   | 'record.open'
@@ -62,6 +61,7 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'patient.enrol': ['pages/patient/enrol-device.tsx', 'agreed'],
   'patient.revoke-device': ['pages/patient/devices.tsx', 'agreed'],
   'contact.send': ['pages/contact/message-form.tsx', 'agreed'],
+  'contact.send-advice': ['pages/contact/advice.tsx', 'node:patient.advice.sent'],
   'entry.save': ['pages/parts/entry-page.tsx', 'stored'],
   'entry.save-appointment': ['pages/parts/entry-page.tsx', 'stored'],
   'entry.cancel-appointment': ['pages/parts/record-acts.tsx', 'agreed'],
@@ -125,7 +125,7 @@ const setOff = new Set(
     .flatMap((file) =>
       [
         ...source(file).matchAll(
-          /(?:useAction\(|call\(|<KeptForm)\s*(?:call=)?['"]([a-z]+\.[a-z-]+)['"]|action(?:=|: )(?:'[^']+' \| )*['"]([a-z]+\.[a-z-]+)['"]/g,
+          /(?:useAction\(|call\(|\scall=)\s*['"]([a-z]+\.[a-z-]+)['"]|action(?:=|: )(?:'[^']+' \| )*['"]([a-z]+\.[a-z-]+)['"]/g,
         ),
       ].map(([, name, action]) => name ?? action ?? ''),
     ),

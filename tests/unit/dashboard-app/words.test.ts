@@ -87,6 +87,23 @@ describe('the words', () => {
     expect([...NODE_KEYS].filter((key) => arabicWords[key] === undefined)).toEqual([]);
   });
 
+  it('of patients and doctors are not those of the machinery, but where a proof is asked for', async () => {
+    const machinery = /\b(blocks?|ledger|nodes?|seal(s|ed|ing)?|grant(s|ed)?|voices?|converts?|anchor)\b/i;
+    const proofs =
+      /^(patient\.node\.|public\.(verify|about)\.|patient\.line\.block|doctor\.opened\.block|design\.proof\.details)/;
+    const theirs = (await pairs()).filter(([section]) => !/administrator|auditor|network/.test(section));
+    const found = theirs
+      .flatMap(([, en]) => Object.entries(en))
+      .filter(([, message]) => machinery.test(JSON.stringify(message)))
+      .map(([key]) => key);
+    expect(found).toContain('design.proof.details');
+    // These two answer administrators who vote on members.
+    expect(found.filter((key) => !proofs.test(key))).toEqual([
+      'refusal.height-wrong',
+      'refusal.change-scheduled',
+    ]);
+  });
+
   it('say of every kind of transaction what it did', async () => {
     await loadWords(['administrator']);
     expect(TRANSACTION_KINDS.filter((kind) => kindText(kind) === kind)).toEqual([]);
@@ -114,7 +131,7 @@ describe('the words', () => {
       Object.values(words).flatMap((message) => (typeof message === 'string' ? [message] : [])),
     );
     const isTyped = /[\d-]\d(?:>?=|\.\.)/;
-    expect(texts.filter((text) => isTyped.test(text)).length).toBeGreaterThan(2);
+    expect(texts.filter((text) => isTyped.test(text)).length).toBeGreaterThan(1);
     const plain = texts.map((text) => text.replaceAll(/\u2066[^\u2069]*\u2069/g, ''));
     expect(plain.filter((text) => isTyped.test(text))).toEqual([]);
   });

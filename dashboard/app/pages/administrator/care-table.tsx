@@ -5,6 +5,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { PersonName } from '../parts/person-name.tsx';
 import { StateTag } from './states.tsx';
+import { When } from '../parts/when.tsx';
 
 type Line = OutputOf<'administrator.person'>['care'][number];
 
@@ -68,12 +69,12 @@ function columnsOf({ of, canEnd }: CareProps, isBusy: boolean, end: (line: Line)
     {
       id: 'created',
       label: t('administrator.care.assigned'),
-      cell: ({ createdHeight }) => t('administrator.in-block', { height: createdHeight }),
+      cell: ({ createdMs }) => <When atMs={createdMs} />,
     },
     {
       id: 'changed',
       label: t('administrator.care.changed'),
-      cell: ({ changedHeight }) => t('administrator.in-block', { height: changedHeight }),
+      cell: ({ changedMs }) => <When atMs={changedMs} />,
     },
     {
       id: 'end',

@@ -10,6 +10,7 @@ import { ProposeGuardian } from './propose-guardian.tsx';
 import { useQuestion } from '../../state/use-question.ts';
 import type { Asking } from '../../state/use-question.ts';
 import { Question } from '../parts/question.tsx';
+import { When } from '../parts/when.tsx';
 
 type Line = OutputOf<'administrator.guardianships'>['lines'][number];
 interface Asked {
@@ -74,7 +75,7 @@ function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked
           id: 'changed',
           label: t('ties.guardian.office.changed'),
           sort: ({ changedHeight }) => changedHeight,
-          cell: ({ changedHeight }) => t('ties.guardian.office.block', { height: changedHeight }),
+          cell: ({ changedMs }) => <When atMs={changedMs} />,
         },
         {
           id: 'act',

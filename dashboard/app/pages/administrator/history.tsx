@@ -29,12 +29,6 @@ export function History({ history }: { history: readonly Entry[] }) {
           cell: ({ sender, byName }) => <PersonName id={sender} name={byName} />,
         },
         { id: 'when', label: t('administrator.history.when'), cell: ({ timeMs }) => <Time atMs={timeMs} /> },
-        {
-          id: 'block',
-          label: t('administrator.history.block'),
-          isNumber: true,
-          cell: ({ height }) => <span translate={false}>{height}</span>,
-        },
       ]}
     />
   );

@@ -6,6 +6,7 @@ import { t } from '../../words/translate.ts';
 import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { MovePage } from './move.tsx';
+import { When } from '../parts/when.tsx';
 
 type Line = OutputOf<'administrator.moves'>['coming'][number];
 
@@ -66,7 +67,7 @@ function Moves({ lines, way }: { lines: readonly Line[]; way: 'coming' | 'leavin
           id: 'since',
           label: t('administrator.moves.since'),
           sort: ({ height }) => height,
-          cell: ({ height }) => t('administrator.in-block', { height }),
+          cell: ({ askedMs }) => <When atMs={askedMs} />,
         },
         {
           id: 'due',

@@ -10,6 +10,7 @@ import { CareTable } from './care-table.tsx';
 import { History } from './history.tsx';
 import { nameIn, profileRows } from './profile-rows.tsx';
 import { StandingDialog } from './standing-dialog.tsx';
+import { RecoveryLink } from './recovery-link.tsx';
 
 type Detail = OutputOf<'administrator.person'>;
 
@@ -97,6 +98,7 @@ function Standing({ detail, onDone }: { detail: Detail; onDone: (height: number)
           <Button onClick={() => setAsked('reinstate')}>{t('administrator.standing.reinstate')}</Button>
         ) : null}
       </div>
+      {state === 'active' || state === 'suspended' ? <RecoveryLink id={id} /> : null}
       {ended ? (
         <p role="status" class="soft">
           {t('administrator.standing.ended')}

@@ -15,15 +15,7 @@ export const nameIn = (state: CallState<Detail>): string =>
     : '';
 
 /** What a person says of herself, and what the ledger says of her. What is not known is said so. */
-export function profileRows({
-  id,
-  role,
-  state,
-  home,
-  profile,
-  registeredAtMs,
-  registeredHeight,
-}: Detail): SummaryRow[] {
+export function profileRows({ id, role, state, home, profile, registeredAtMs }: Detail): SummaryRow[] {
   const said = (text: string | undefined) =>
     text === undefined || text === '' ? t('design.unknown') : <Data>{text}</Data>;
   const born =
@@ -55,11 +47,7 @@ export function profileRows({
     { label: t('administrator.column.institution'), value: <Data>{home}</Data> },
     {
       label: t('administrator.column.applied'),
-      value: (
-        <>
-          <Time atMs={registeredAtMs} /> · {t('administrator.in-block', { height: registeredHeight })}
-        </>
-      ),
+      value: <Time atMs={registeredAtMs} />,
     },
     {
       label: t('administrator.profile.id'),

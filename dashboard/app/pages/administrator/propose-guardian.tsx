@@ -13,6 +13,7 @@ import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { shortId } from '../parts/person-name.tsx';
+import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
 
 type Patients = OutputOf<'administrator.guardianships'>['patients'];
 
@@ -31,19 +32,18 @@ interface Proposal {
 }
 
 const guardianOf = ({ chosen, number }: Proposal): string =>
-  chosen === ELSEWHERE ? number.trim().toLowerCase() : chosen;
+  chosen === ELSEWHERE ? numberIn(number) : chosen;
 
 function problemsOf(said: Proposal): Problem[] {
   const { patient, chosen, until } = said;
   const guardian = guardianOf(said);
   const found = (isWrong: boolean, field: string, text: string): Problem[] =>
     isWrong ? [{ field, text }] : [];
-  const isNumber = /^[0-9a-f]{64}$/.test(guardian);
   const field = chosen === ELSEWHERE ? 'number' : 'guardian';
   return [
     ...found(patient === '', 'patient', t('ties.guardian.office.patient.missing')),
     ...found(chosen === '', 'guardian', t('ties.guardian.office.guardian.missing')),
-    ...found(chosen === ELSEWHERE && !isNumber, 'number', t('ties.guardian.office.number.wrong')),
+    ...found(chosen === ELSEWHERE && guardian === '', 'number', t('ties.guardian.office.number.wrong')),
     ...found(patient !== '' && guardian === patient, field, t('ties.guardian.office.same')),
     ...found(
       until < dayAfter(1) || until > dayAfter(DAYS_MAX),
@@ -134,7 +134,7 @@ function Fields(props: {
           value={said.number}
           onInput={(number) => set({ number })}
           problems={problems}
-          lengthMax={80}
+          lengthMax={SCANNED_LENGTH_MAX}
         />
       ) : null}
       <DateField

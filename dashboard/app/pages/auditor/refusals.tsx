@@ -4,6 +4,20 @@ import { t } from '../../words/translate.ts';
 import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 
+/** What a code means for who judges people; the others are about machines. */
+const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | 'unvouched' | 'late'>> = {
+  'grant-revoked': 'revoked',
+  'sharing-off': 'revoked',
+  'grant-expired': 'over',
+  'emergency-over': 'over',
+  'delegate-not-active': 'closed',
+  'other-patient': 'outside',
+  'slot-unknown': 'outside',
+  'rekey-unknown': 'outside',
+  'not-countersigned': 'unvouched',
+  'access-too-old': 'late',
+};
+
 /** What the proxy of this node refused since it started. */
 export function Page() {
   const refusals = useCall('auditor.refusals', undefined);
@@ -26,7 +40,11 @@ export function Page() {
                   id: 'code',
                   label: t('auditor.refusals.code'),
                   isHead: true,
-                  cell: ({ code }) => <Data isCode>{code}</Data>,
+                  cell: ({ code }) => (
+                    <>
+                      {t(`auditor.refusals.why.${WHY[code] ?? 'other'}`)} <Data isCode>{code}</Data>
+                    </>
+                  ),
                 },
                 {
                   id: 'who',

@@ -57,7 +57,7 @@ export function Advice({ grant, name, isRunning, record }: AdviceProps) {
   const below = (one: Said) =>
     record === undefined || one.isOwn ? null : <ToRecord patient={record} name={name} said={one} />;
   return (
-    <div class="stack no-print">
+    <div class="stack advice no-print">
       <Ready state={state}>
         {({ notes, unopened }) => (
           <>
@@ -74,6 +74,7 @@ export function Advice({ grant, name, isRunning, record }: AdviceProps) {
 function AdviceForm(props: { grant: string; name: string; after: string; onSent: () => void }) {
   const { grant, name, after } = props;
   const [text, setText] = useState('');
+  const [isSent, setSent] = useState(false);
   const field = `advice-${grant.slice(0, 16)}`;
   return (
     <KeptForm
@@ -85,10 +86,12 @@ function AdviceForm(props: { grant: string; name: string; after: string; onSent:
       input={() => ({ grant, text, after })}
       onSent={() => {
         setText('');
+        setSent(true);
         props.onSent();
       }}
       action={t('patient.advice.send')}
       working={t('patient.messages.sending')}
+      more={<span role="status">{isSent && text === '' ? t('patient.advice.sent') : null}</span>}
     >
       {(problems) => (
         <TextArea
@@ -115,7 +118,7 @@ function ToRecord({ patient, name, said }: { patient: string; name: string; said
     setAdded((await add.run({ patient, title, text: said.text })) !== undefined);
   };
   return (
-    <div role="status">
+    <div class="soft" role="status">
       {add.error === undefined ? null : <Failure error={add.error} />}
       {isAdded ? (
         t('doctor.note.done')

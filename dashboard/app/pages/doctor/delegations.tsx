@@ -107,13 +107,6 @@ function Line(props: {
       <p class="soft small">
         {one.categories.length === 0 ? t('patient.sharing.what.unknown') : categoryNames(one.categories)}
       </p>
-      <Answers
-        grant={one.id}
-        name={personText(one.delegateName, one.delegate)}
-        isRunning={one.state === 'running'}
-        record={one.patient}
-        unread={unread}
-      />
       {onEnd === undefined ? null : (
         <div class="actions">
           <Button
@@ -125,6 +118,13 @@ function Line(props: {
           </Button>
         </div>
       )}
+      <Answers
+        grant={one.id}
+        name={personText(one.delegateName, one.delegate)}
+        isRunning={one.state === 'running'}
+        record={one.patient}
+        unread={unread}
+      />
     </li>
   );
 }

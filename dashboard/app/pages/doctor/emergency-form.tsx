@@ -9,6 +9,7 @@ import {
   RadiosField,
   SelectField,
   TextArea,
+  TextField,
 } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { query } from '../../router/location.ts';
@@ -24,6 +25,7 @@ const HOURS = ['4', '12', '24', '72'] as const;
 
 interface Values {
   patient: string;
+  name: string;
   reason: (typeof REASONS)[number] | undefined;
   text: string;
   hours: (typeof HOURS)[number];
@@ -33,24 +35,25 @@ interface Values {
 export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }) {
   const [values, setValues] = useState<Values>(() => ({
     patient: new URLSearchParams(query.value).get('patient') ?? '',
+    name: '',
     reason: undefined,
     text: '',
     hours: '4',
   }));
   const [isChecked, setChecked] = useState(false);
-  const { name } = useWraps();
+  const account = useWraps();
   const ask = useAction('doctor.request-emergency');
-  const { patient, reason, text, hours } = values;
+  const { reason, hours } = values;
   const run = async (): Promise<void> => {
     if (reason === undefined) return;
-    const asked = await ask.run({ patient, reason, text, hours: Number(hours) });
+    const asked = await ask.run({ ...values, reason, hours: Number(hours) });
     if (asked !== undefined) onAsked(asked.height);
   };
   return (
     <Panel title={t('doctor.emergency.form')}>
       {isChecked ? (
         <>
-          <Confirm name={name} why={t('doctor.emergency.confirm')} onConfirmed={() => void run()} />
+          <Confirm name={account.name} why={t('doctor.emergency.confirm')} onConfirmed={() => void run()} />
           {ask.isRunning ? <Progress step={ask.step} label={t('doctor.emergency.working')} /> : null}
           {ask.error === undefined ? null : <Failure error={ask.error} />}
           <Button kind="quiet" onClick={() => setChecked(false)}>
@@ -100,7 +103,12 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
           <p>{t('doctor.emergency.absent.text')}</p>
         </Notice>
       ) : null}
-      <PatientChoice patient={values.patient} onChange={(patient) => set({ patient })} problems={problems} />
+      <PatientChoice
+        patient={values.patient}
+        onChange={(patient) => set({ patient, name: '' })}
+        problems={problems}
+        unnamed={<NameField value={values.name} onInput={(name) => set({ name })} />}
+      />
       <RadiosField
         name="reason"
         label={t('doctor.emergency.reason')}
@@ -137,6 +145,17 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
     </form>
   );
 }
+
+const NameField = (props: { value: string; onInput: (name: string) => void }) => (
+  <TextField
+    name="name"
+    label={t('doctor.emergency.name')}
+    hint={t('doctor.emergency.name.hint')}
+    isOptional
+    lengthMax={120}
+    {...props}
+  />
+);
 
 const reasonText = (reason: (typeof REASONS)[number]): string =>
   reason === 'DISASTER' ? t('doctor.emergency.reason.disaster') : purposeName(reason);

@@ -43,6 +43,9 @@ export function Page() {
     state.kind === 'ready'
       ? state.value.lines.find(({ requestedHeight }) => requestedHeight === height)
       : undefined;
+  // The list from before would say that she asked for none.
+  const isAwaited =
+    height !== undefined && asked === undefined && state.kind === 'ready' && state.isReloading;
   const isDecided = asked !== undefined && asked.phase !== 'waiting';
   return (
     <Frame title={t('doctor.emergency.title')} lead={t('doctor.emergency.lead')}>
@@ -67,22 +70,26 @@ export function Page() {
       <h2>{t('doctor.emergency.mine')}</h2>
       <Agreed height={endedHeight} />
       <Ready state={state}>
-        {({ lines, older }) => (
-          <>
-            {lines.length === 0 ? (
-              <Empty title={t('doctor.emergency.none')} />
-            ) : (
-              <Lines
-                lines={lines}
-                onEnded={(at) => {
-                  setEndedHeight(at);
-                  state.reload();
-                }}
-              />
-            )}
-            <More older={older} onMore={() => setLimit(limit + STEP)} />
-          </>
-        )}
+        {({ lines, older }) =>
+          isAwaited ? (
+            <Loading />
+          ) : (
+            <>
+              {lines.length === 0 ? (
+                <Empty title={t('doctor.emergency.none')} />
+              ) : (
+                <Lines
+                  lines={lines}
+                  onEnded={(at) => {
+                    setEndedHeight(at);
+                    state.reload();
+                  }}
+                />
+              )}
+              <More older={older} onMore={() => setLimit(limit + STEP)} />
+            </>
+          )
+        }
       </Ready>
     </Frame>
   );

@@ -32,6 +32,7 @@ import { FoundRecords, NewestFound } from './found-records.tsx';
 import { patientText, personText } from '../parts/names.ts';
 import { OpenedShare } from './opened-share.tsx';
 import { Advice } from '../contact/advice.tsx';
+import { SearchHelp } from './search-help.tsx';
 
 /** Records of somebody else's patient: found by proof, opened through the institutions, each opening with a receipt. */
 export function Page({ parameters }: PageProps) {
@@ -174,6 +175,7 @@ function Reading({ terms }: { terms: SharedGrant }) {
           {t('doctor.granted.search')}
         </Button>
       </form>
+      <SearchHelp isShared />
       {search.isRunning ? <Progress step={search.step} label={t('doctor.search.working')} /> : null}
       {search.error === undefined ? null : <Failure error={search.error} />}
       {open.isRunning ? <Progress step={open.step} label={t('doctor.granted.opening')} /> : null}

@@ -51,19 +51,28 @@ export function OpenedShare(props: {
             {t('doctor.opened.liars')} <Data>{liars.join(', ')}</Data>
           </p>
         )}
-        <div class="actions">
-          {sheet === undefined ? null : <Button onClick={() => window.print()}>{t('design.print')}</Button>}
-          {receipts.map(({ name, bytes }, i) => (
-            <DownloadButton
-              key={name}
-              kind="secondary"
-              file={() => Promise.resolve({ name, mediaType: 'application/json', bytes })}
-            >
-              {t('doctor.opened.receipt')}
-              {receipts.length > 1 ? ` (${i + 1}/${receipts.length})` : null}
-            </DownloadButton>
-          ))}
-        </div>
+        {sheet === undefined ? null : (
+          <div class="actions">
+            <Button onClick={() => window.print()}>{t('design.print')}</Button>
+          </div>
+        )}
+        {receipts.length === 0 ? null : (
+          <details class="no-print">
+            <summary>{t('doctor.opened.details')}</summary>
+            <div class="actions">
+              {receipts.map(({ name, bytes }, i) => (
+                <DownloadButton
+                  key={name}
+                  kind="secondary"
+                  file={() => Promise.resolve({ name, mediaType: 'application/json', bytes })}
+                >
+                  {t('doctor.opened.receipt')}
+                  {receipts.length > 1 ? ` (${i + 1}/${receipts.length})` : null}
+                </DownloadButton>
+              ))}
+            </div>
+          </details>
+        )}
       </Notice>
       {props.children}
       {records.map((record) => (

@@ -1,4 +1,5 @@
 import '../record/record.css';
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button, Data, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
@@ -7,12 +8,9 @@ import { isNamed } from '../../words/name-match.ts';
 import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 import { PatientSearch } from '../parts/patient-search.tsx';
+import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
 
 const SHOWN_MAX = 6;
-
-/** The number in whatever a person typed or a scanner read from a card: the address in its code ends with it. */
-const numberIn = (text: string): string =>
-  /(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/.exec(text.replaceAll(/\s/g, '').toLowerCase())?.[0] ?? '';
 
 /**
  * Whom it is about: somebody of whom something was shared with this doctor, by any part of the name, whoever has a card, or a document.
@@ -22,6 +20,8 @@ export function PatientChoice(props: {
   patient: string;
   onChange: (patient: string) => void;
   problems?: readonly Problem[];
+  /** Stands below a card of somebody whose name is not known. */
+  unnamed?: ComponentChildren;
 }) {
   const { patient, onChange, problems = [] } = props;
   const state = useCall('doctor.known-patients', undefined);
@@ -43,8 +43,9 @@ export function PatientChoice(props: {
           onChange(numberIn(next));
         }}
         problems={problems}
-        lengthMax={400}
+        lengthMax={SCANNED_LENGTH_MAX}
       />
+      {patient !== '' && chosen === undefined && state.kind !== 'loading' ? props.unnamed : null}
       {patient !== '' || found.length === 0 ? null : (
         <ul class="picks" aria-label={t('doctor.request.known')}>
           {found.map(({ id, person }) => (

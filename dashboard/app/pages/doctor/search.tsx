@@ -22,6 +22,7 @@ import { CategoryField } from '../parts/category-field.tsx';
 import { Whose } from '../parts/whose.tsx';
 import { ChartBanner, Lines, LISTED } from '../record/lines.tsx';
 import { NotInCharge } from '../record/record-ready.tsx';
+import { SearchHelp } from './search-help.tsx';
 
 interface FoundRecords {
   chart: Chart;
@@ -69,32 +70,35 @@ function SearchForm(props: { patient: string; onFound: (found: FoundRecords | un
     void look();
   };
   return (
-    <form class="stack" role="search" noValidate onSubmit={submit}>
-      <ErrorSummary problems={problems} />
-      <div class="filter">
-        <TextField
-          name="words"
-          label={t('doctor.search.words')}
-          hint={t('doctor.search.hint')}
-          type="search"
-          value={words}
-          onInput={setWords}
-          problems={problems}
-        />
-        <CategoryField value={category} onChange={setCategory} />
-      </div>
-      {search.isRunning ? <Progress step={search.step} label={t('doctor.search.working')} /> : null}
-      {search.error === undefined ? null : search.error.code === 'no-access' ? (
-        <NotInCharge error={search.error} patient={props.patient} />
-      ) : (
-        <Failure error={search.error} />
-      )}
-      <div class="actions">
-        <Button type="submit" isBusy={search.isRunning}>
-          {t('patient.records.search.action')}
-        </Button>
-      </div>
-    </form>
+    <>
+      <form class="stack" role="search" noValidate onSubmit={submit}>
+        <ErrorSummary problems={problems} />
+        <div class="filter">
+          <TextField
+            name="words"
+            label={t('doctor.search.words')}
+            hint={t('doctor.search.hint')}
+            type="search"
+            value={words}
+            onInput={setWords}
+            problems={problems}
+          />
+          <CategoryField value={category} onChange={setCategory} />
+        </div>
+        {search.isRunning ? <Progress step={search.step} label={t('doctor.search.working')} /> : null}
+        {search.error === undefined ? null : search.error.code === 'no-access' ? (
+          <NotInCharge error={search.error} patient={props.patient} />
+        ) : (
+          <Failure error={search.error} />
+        )}
+        <div class="actions">
+          <Button type="submit" isBusy={search.isRunning}>
+            {t('patient.records.search.action')}
+          </Button>
+        </div>
+      </form>
+      <SearchHelp />
+    </>
   );
 }
 

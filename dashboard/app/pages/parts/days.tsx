@@ -52,7 +52,7 @@ function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; 
         {codes.length === 0 ? null : (
           <li>
             <span class="line-title">{t('patient.records.measured')}</span>
-            <span class="line-end">{t('clinical.samples', { count: readings })}</span>
+            <span class="line-end">{t('patient.samples', { count: readings })}</span>
             <span class="line-facts">
               {codes.map((code) => (
                 <a key={code} href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>

@@ -6,6 +6,8 @@ import { t } from '../../words/translate.ts';
 import { PersonName } from './person-name.tsx';
 import { useQuestion } from '../../state/use-question.ts';
 import { Question } from './question.tsx';
+import { dateText } from '../../words/dates.ts';
+import { When } from './when.tsx';
 
 type Line = OutputOf<'administrator.emergencies'>['lines'][number];
 type Act = 'countersign' | 'end' | 'justified' | 'not-justified';
@@ -49,6 +51,9 @@ export function EmergencyList(props: {
           kind={asked.act === 'end' || asked.act === 'not-justified' ? 'danger' : 'primary'}
           {...answer}
         >
+          <p>
+            <Parties line={asked.line} />
+          </p>
           <p>{t(`administrator.emergency.${asked.act}.text`)}</p>
         </Question>
       )}
@@ -63,9 +68,7 @@ function One({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
     <Panel>
       <div class="panel-head">
         <h2>
-          <PersonName name={line.doctorName} id={line.doctor} /> <span class="arrow" aria-hidden="true" />
-          <span class="hidden">{t('administrator.emergency.for')}</span>{' '}
-          <PersonName name={line.patientName} id={line.patient} />
+          <Parties line={line} />
         </h2>
         <Tag tone={PHASES[known]}>{t(`administrator.emergency.phase.${known}`)}</Tag>
       </div>
@@ -73,6 +76,24 @@ function One({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
       <Acts may={may} onAsk={onAsk} />
     </Panel>
   );
+}
+
+/** A patient of another institution has no name here but that which the doctor gave. */
+function Parties({ line }: { line: Line }) {
+  return (
+    <>
+      <PersonName name={line.doctorName} id={line.doctor} /> <span class="arrow" aria-hidden="true" />
+      <span class="hidden">{t('administrator.emergency.for')}</span>{' '}
+      <PersonName name={line.patientName || (line.about?.name ?? '')} id={line.patient} />
+    </>
+  );
+}
+
+function aboutRows({ about }: Line): SummaryRow[] {
+  if (about === null) return [];
+  const bornMs = Date.parse(about.born);
+  const born = Number.isNaN(bornMs) ? '' : `${t('design.comma')}${dateText(bornMs, 'UTC')}`;
+  return [{ label: t('administrator.emergency.about'), value: <Data>{`${about.name}${born}`}</Data> }];
 }
 
 function Acts({ may, onAsk }: { may: Line['may']; onAsk: (act: Act) => void }) {
@@ -103,6 +124,7 @@ function rowsOf(line: Line): SummaryRow[] {
   const reason = REASONS.find((each) => each === line.reason);
   const isJudged = line.verdict !== null;
   return [
+    ...aboutRows(line),
     {
       label: t('administrator.emergency.reason'),
       value: reason === undefined ? line.reason : t(`administrator.emergency.reason.${reason}`),
@@ -113,11 +135,7 @@ function rowsOf(line: Line): SummaryRow[] {
     },
     {
       label: t('administrator.emergency.requested'),
-      value: (
-        <>
-          <Time atMs={line.requestedAtMs} /> · {t('administrator.in-block', { height: line.requestedHeight })}
-        </>
-      ),
+      value: <Time atMs={line.requestedAtMs} />,
     },
     {
       label: t('administrator.emergency.homes'),
@@ -144,12 +162,12 @@ function rowsOf(line: Line): SummaryRow[] {
           <Time atMs={line.expiresAtMs} />
         ),
     },
-    ...(line.endedHeight === null
+    ...(line.endedAtMs === null
       ? []
       : [
           {
             label: t('administrator.emergency.ended'),
-            value: t('administrator.in-block', { height: line.endedHeight }),
+            value: <When atMs={line.endedAtMs} />,
           },
         ]),
     {

@@ -12,13 +12,13 @@ export function SummarySheet({ summary, isAlone = true }: { summary: SummaryView
       {isAlone ? <PatientBanner banner={banner} /> : null}
       <p>
         <strong>
-          {t('clinical.summary.as-of')} {asOfMs === null ? t('design.unknown') : <Time atMs={asOfMs} />}
+          {t('patient.summary.as-of')} {asOfMs === null ? t('design.unknown') : <Time atMs={asOfMs} />}
         </strong>{' '}
-        <span class="soft">{t('clinical.summary.later')}</span>
+        <span class="soft">{t('patient.summary.later')}</span>
       </p>
       <Holds sections={sections} />
       {others.length === 0 ? null : (
-        <Panel title={t('clinical.summary.others')}>
+        <Panel title={t('patient.summary.others')}>
           <ul class="lines">
             {others.map((read, i) => (
               <li key={i}>

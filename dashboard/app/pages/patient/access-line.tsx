@@ -43,18 +43,25 @@ function Line({ line, signers, blockHash }: LineView) {
             ...(line.records.length === 0
               ? []
               : [{ label: t('patient.line.records'), value: <Records ids={line.records} /> }]),
-            {
-              label: t('patient.line.block'),
-              value: (
-                <>
-                  <Data>{line.height}</Data> <Data isCode>{blockHash}</Data>
-                </>
-              ),
-            },
-            { label: t('patient.line.transaction'), value: <Data isCode>{line.transaction}</Data> },
-            { label: t('patient.line.signed'), value: <Data>{signers.join(', ')}</Data> },
           ]}
         />
+        <details>
+          <summary>{t('patient.line.proof')}</summary>
+          <Summary
+            rows={[
+              {
+                label: t('patient.line.block'),
+                value: (
+                  <>
+                    <Data>{line.height}</Data> <Data isCode>{blockHash}</Data>
+                  </>
+                ),
+              },
+              { label: t('patient.line.transaction'), value: <Data isCode>{line.transaction}</Data> },
+              { label: t('patient.line.signed'), value: <Data>{signers.join(', ')}</Data> },
+            ]}
+          />
+        </details>
       </Panel>
       {line.isOwn ? null : (
         <Notice title={t('patient.line.unknown')}>
@@ -69,11 +76,9 @@ function Line({ line, signers, blockHash }: LineView) {
 function Records({ ids }: { ids: readonly string[] }) {
   return (
     <ul class="lines">
-      {ids.slice(0, RECORDS_SHOWN_MAX).map((id) => (
+      {ids.slice(0, RECORDS_SHOWN_MAX).map((id, i) => (
         <li key={id}>
-          <a href={`/patient/records/${id}`}>
-            <Data isCode>{id.slice(0, 16)}</Data>
-          </a>
+          <a href={`/patient/records/${id}`}>{t('patient.line.record', { number: i + 1 })}</a>
         </li>
       ))}
     </ul>

@@ -75,7 +75,11 @@ function Doctor({ doctor, onAsk }: { doctor: DoctorLine; onAsk: (asked: Asked) =
       <span class="line-facts">
         <Data>{[speciality, home].filter((part) => part !== '').join(', ')}</Data>
         {doctor.changedMs === 0 ? null : (
-          <span>{t('patient.doctors.since', { date: dateText(doctor.changedMs) })}</span>
+          <span>
+            {t(status === 'ended' ? 'patient.doctors.until' : 'patient.doctors.since', {
+              date: dateText(doctor.changedMs),
+            })}
+          </span>
         )}
       </span>
       {doctor.isOutdated ? <p>{t('patient.doctors.outdated')}</p> : null}

@@ -115,7 +115,6 @@ function GrantPanel({
             : [{ label: t('patient.sharing.why'), value: purposeName(grant.purpose) }]),
         ]}
       />
-      <Answers grant={grant.id} name={name} isRunning={grant.state === 'running'} unread={unread} />
       {onRevoke === undefined ? null : (
         <Button
           kind="danger"
@@ -125,6 +124,7 @@ function GrantPanel({
           {t('patient.sharing.revoke')}
         </Button>
       )}
+      <Answers grant={grant.id} name={name} isRunning={grant.state === 'running'} unread={unread} />
     </Panel>
   );
 }

@@ -1,5 +1,5 @@
 import './doors.css';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
   Data,
@@ -18,47 +18,64 @@ import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { RecoverySheet } from '../account/recovery-sheet.tsx';
+import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
 
 type NewKeys = OutputOf<'account.request-recovery'>;
 
 /** New keys for who lost everything. The institution sees the person, two administrators act, seven days pass. */
 export function Page() {
   const [made, setMade] = useState<NewKeys>();
+  const linked = useLinkedNumber();
   return (
     <Frame title={t('public.recover.clinic')} lead={t('public.recover.clinic.lead')}>
       <ol class="numbered">
-        {(['one', 'two', 'three', 'four'] as const).map((step) => (
+        {(['link', 'one', 'two', 'three', 'four'] as const).map((step) => (
           <li key={step}>{t(`public.recover.clinic.${step}`)}</li>
         ))}
       </ol>
-      {made === undefined ? <NumberForm onMade={setMade} /> : <Made made={made} />}
+      {made === undefined ? <NumberForm linked={linked} onMade={setMade} /> : <Made made={made} />}
     </Frame>
   );
 }
 
-function NumberForm({ onMade }: { onMade: (made?: NewKeys) => void }) {
+/** Of the link from the office, which may be opened while this page is. */
+function useLinkedNumber(): string {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const follow = (): void => setHash((before) => (numberIn(location.hash) === '' ? before : location.hash));
+    window.addEventListener('hashchange', follow);
+    return () => window.removeEventListener('hashchange', follow);
+  }, []);
+  return numberIn(hash);
+}
+
+function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKeys) => void }) {
   const [person, setPerson] = useState('');
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const request = useAction('account.request-recovery');
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    const number = person.replaceAll(/\s/g, '').toLowerCase();
-    const isWrong = !/^[0-9a-f]{64}$/.test(number);
+    const number = linked || numberIn(person);
+    const isWrong = number === '';
     setProblems(isWrong ? [{ field: 'number', text: t('public.recover.number.wrong') }] : []);
     if (!isWrong) onMade(await request.run({ person: number }));
   };
   return (
     <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
       <ErrorSummary problems={problems} />
-      <TextField
-        name="number"
-        label={t('public.recover.number')}
-        hint={t('public.recover.clinic.number')}
-        value={person}
-        onInput={setPerson}
-        problems={problems}
-        lengthMax={100}
-      />
+      {linked === '' ? (
+        <TextField
+          name="number"
+          label={t('public.recover.number')}
+          hint={t('public.recover.clinic.number')}
+          value={person}
+          onInput={setPerson}
+          problems={problems}
+          lengthMax={SCANNED_LENGTH_MAX}
+        />
+      ) : (
+        <p>{t('public.recover.clinic.linked')}</p>
+      )}
       {request.isRunning ? <Loading /> : null}
       {request.error === undefined ? null : <Failure error={request.error} />}
       <div class="actions">

@@ -15,6 +15,7 @@ import { t } from '../../words/translate.ts';
 import { NewPassphrase } from '../account/passphrase.tsx';
 import { arrive } from './arrival.ts';
 import type { Entry } from './unlock-form.tsx';
+import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
 
 /** Back in with the recovery code alone; then a new passphrase. */
 export function Page() {
@@ -45,10 +46,10 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
   const unlock = useAction('account.unlock');
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    const number = person.replaceAll(/\s/g, '').toLowerCase();
+    const number = numberIn(person);
     const found = [
       ...(code.trim() === '' ? [{ field: 'recovery-code', text: t('public.recover.code.missing') }] : []),
-      ...(number !== '' && !/^[0-9a-f]{64}$/.test(number)
+      ...(person.trim() !== '' && number === ''
         ? [{ field: 'number', text: t('public.recover.number.wrong') }]
         : []),
     ];
@@ -68,16 +69,19 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
         problems={problems}
         lengthMax={120}
       />
-      <TextField
-        name="number"
-        label={t('public.recover.number')}
-        hint={t('public.recover.number.hint')}
-        value={person}
-        onInput={setPerson}
-        isOptional
-        problems={problems}
-        lengthMax={100}
-      />
+      {/* Only where the institution does not know to whom a recovery gave these keys. */}
+      {entry?.kind !== 'unknown' && person === '' ? null : (
+        <TextField
+          name="number"
+          label={t('public.recover.number')}
+          hint={t('public.recover.number.hint')}
+          value={person}
+          onInput={setPerson}
+          isOptional
+          problems={problems}
+          lengthMax={SCANNED_LENGTH_MAX}
+        />
+      )}
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
       {unlock.error === undefined ? null : <Failure error={unlock.error} />}
       {entry === undefined || entry.kind === 'in' ? null : (

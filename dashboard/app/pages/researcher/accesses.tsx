@@ -48,16 +48,6 @@ export function Page() {
                     cell: ({ protocol }) =>
                       protocol === '' ? t('design.unknown') : <Data isCode>{protocol}</Data>,
                   },
-                  {
-                    id: 'block',
-                    label: t('researcher.accesses.block'),
-                    isNumber: true,
-                    cell: ({ height: at, transaction }) => (
-                      <span title={transaction} translate={false}>
-                        {at}
-                      </span>
-                    ),
-                  },
                 ]}
               />
               <ProofLine height={height} signers={signers} total={total} />

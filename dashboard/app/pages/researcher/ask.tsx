@@ -14,18 +14,21 @@ import {
 import type { Problem, Step } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { t } from '../../words/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
+import { PersonName, shortId } from '../parts/person-name.tsx';
+import { Ready } from '../parts/ready.tsx';
 
 interface Ask {
   protocol: string;
   title: string;
   patient: string;
-  whom: 'patient' | 'doctor';
-  doctor: string;
+  /** Their doctor; undefined for the patient. */
+  doctor: { id: string; name: string } | undefined;
   message: string;
 }
 
-const EMPTY: Ask = { protocol: '', title: '', patient: '', whom: 'patient', doctor: '', message: '' };
-const ID = /^[0-9a-f]{64}$/;
+const EMPTY: Ask = { protocol: '', title: '', patient: '', doctor: undefined, message: '' };
 /** As `isProtocol` of the records' room: letters, digits and `-./`, at least one digit. */
 const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
 
@@ -43,13 +46,13 @@ export function Page() {
           isBusy={ask.isRunning}
           beforeSubmit={() => <p class="soft">{t('researcher.ask.reveals')}</p>}
           outcome={ask.error === undefined ? null : <Failure error={ask.error} />}
-          onSubmit={({ protocol, title, patient, whom, doctor, message }) =>
+          onSubmit={({ protocol, title, patient, doctor, message }) =>
             void ask
               .run({
                 protocol: protocol.trim(),
                 title: title.trim(),
-                patient: patient.trim().toLowerCase(),
-                to: whom === 'doctor' ? doctor.trim().toLowerCase() : '',
+                patient: numberIn(patient),
+                to: doctor?.id ?? '',
                 message,
               })
               .then((done) => setHeight(done?.height))
@@ -110,54 +113,56 @@ const studyStep = (): Step<Ask> => ({
 const whoStep = (): Step<Ask> => ({
   id: 'who',
   title: t('researcher.ask.who'),
-  fields: ({ patient, whom, doctor }, set, problems) => (
+  fields: ({ patient, doctor }, set, problems) => (
     <>
       <TextField
         name="patient"
         label={t('researcher.ask.patient')}
         hint={t('researcher.ask.patient.hint')}
         value={patient}
-        onInput={(next) => set({ patient: next })}
+        onInput={(next) => set({ patient: next, doctor: undefined })}
         problems={problems}
+        lengthMax={SCANNED_LENGTH_MAX}
       />
-      <RadiosField
-        name="whom"
-        label={t('researcher.ask.whom')}
-        value={whom}
-        onChange={(next) => set({ whom: next })}
-        problems={problems}
-        choices={[
-          { value: 'patient', label: t('researcher.ask.whom.patient') },
-          { value: 'doctor', label: t('researcher.ask.whom.doctor') },
-        ]}
-      />
-      {whom === 'doctor' ? (
-        <TextField
-          name="doctor"
-          label={t('researcher.ask.doctor')}
-          value={doctor}
-          onInput={(next) => set({ doctor: next })}
-          problems={problems}
-        />
-      ) : null}
+      {numberIn(patient) === '' ? null : (
+        <Whom patient={numberIn(patient)} doctor={doctor} onChange={(next) => set({ doctor: next })} />
+      )}
     </>
   ),
-  check: ({ patient, whom, doctor }) => [
-    ...problem(!ID.test(patient.trim().toLowerCase()), 'patient', t('researcher.ask.number.wrong')),
-    ...problem(
-      whom === 'doctor' && !ID.test(doctor.trim().toLowerCase()),
-      'doctor',
-      t('researcher.ask.number.wrong'),
-    ),
-  ],
-  answers: ({ patient, whom, doctor }) => [
-    { label: t('researcher.ask.patient'), value: <Data isCode>{patient.trim()}</Data> },
+  check: ({ patient }) => problem(numberIn(patient) === '', 'patient', t('researcher.ask.number.wrong')),
+  answers: ({ patient, doctor }) => [
+    { label: t('researcher.shared.patient'), value: <PersonName id={numberIn(patient)} name="" /> },
     {
       label: t('researcher.ask.whom'),
-      value: whom === 'patient' ? t('researcher.ask.whom.patient') : <Data isCode>{doctor.trim()}</Data>,
+      value: doctor === undefined ? t('researcher.ask.whom.patient') : <PersonName {...doctor} />,
     },
   ],
 });
+
+/** The patient, or one of her doctors by name. */
+function Whom(props: Pick<Ask, 'patient' | 'doctor'> & { onChange: (doctor: Ask['doctor']) => void }) {
+  const { patient, doctor, onChange } = props;
+  const state = useCall('doctor.who-to-ask', { patient });
+  return (
+    <Ready state={state}>
+      {(people) => (
+        <RadiosField
+          name="whom"
+          label={t('researcher.ask.whom')}
+          value={doctor?.id ?? patient}
+          onChange={(chosen) => onChange(people.find(({ id, kind }) => id === chosen && kind === 'doctor'))}
+          choices={people.map(({ id, kind, name, home }) => ({
+            value: id,
+            label:
+              kind === 'doctor'
+                ? t('researcher.ask.whom.doctor', { name: name || shortId(id), home })
+                : t('researcher.ask.whom.patient'),
+          }))}
+        />
+      )}
+    </Ready>
+  );
+}
 
 const whyStep = (): Step<Ask> => ({
   id: 'why',

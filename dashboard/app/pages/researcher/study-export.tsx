@@ -14,6 +14,7 @@ import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { numberText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
+import { Cohort } from './cohort.tsx';
 
 type Exported = OutputOf<'researcher.export'>;
 type Shared = OutputOf<'researcher.studies'>[number]['shared'][number];
@@ -75,10 +76,23 @@ function Made({ made }: { made: Exported }) {
         <p>{t(`researcher.k.${judgement}.text`, { count: persons, others: Math.max(0, k - 1) })}</p>
         <p>{t('researcher.k.limit')}</p>
       </Notice>
-      <Summary rows={rowsOf(made)} />
       <div class="actions">
+        {made.rows.length === 0 ? null : (
+          <DownloadButton
+            kind="primary"
+            file={() =>
+              Promise.resolve({
+                name: made.name.replace(/ndjson$/, 'csv'),
+                mediaType: 'text/csv',
+                bytes: made.csv,
+              })
+            }
+          >
+            {t('researcher.cohort.download')}
+          </DownloadButton>
+        )}
         <DownloadButton
-          kind="primary"
+          kind="secondary"
           file={() =>
             Promise.resolve({ name: made.name, mediaType: 'application/fhir+ndjson', bytes: made.bytes })
           }
@@ -86,6 +100,8 @@ function Made({ made }: { made: Exported }) {
           {t('researcher.export.download')}
         </DownloadButton>
       </div>
+      <Cohort rows={made.rows} />
+      <Summary rows={rowsOf(made)} />
     </div>
   );
 }

@@ -23,11 +23,11 @@ export const words = {
   'error.input-invalid.range-reversed.safe': 'Nothing was searched yet.',
   'error.input-invalid.range-reversed.action': 'Put the smaller number first: 8867-4=150..160.',
   'error.record-invalid.keyring-shut.message':
-    'These records are sealed to keys that the account had before.',
+    'These records are locked with keys that the account had before.',
   'error.record-invalid.keyring-shut.safe':
     'They are where they were. A doctor in charge still reads them; nobody else can.',
   'error.record-invalid.keyring-shut.action':
-    'After a recovery through the institution, ask your doctor in charge to seal your record to the new keys.',
+    'After a recovery through the institution, ask your doctor in charge to open your record to the new keys.',
   'error.record-invalid.former-keys.message': 'This code is not of keys that your account had before.',
   'error.record-invalid.former-keys.safe': 'Nothing was changed.',
   'error.record-invalid.former-keys.action':
@@ -65,7 +65,7 @@ export const words = {
   'error.not-enough-holders.action':
     'Try again when more institutions are in reach. Keep the original until then.',
   'error.not-enough-proxies.message': 'Too few institutions take part in opening the shared record.',
-  'error.not-enough-proxies.safe': 'It stays sealed. The patient sees that it was asked for.',
+  'error.not-enough-proxies.safe': 'It stays locked. The patient sees that it was asked for.',
   'error.not-enough-proxies.action': 'Try again when they are back.',
   'error.unavailable.message': 'Your institution can not answer this now.',
   'error.unavailable.safe': 'Nothing was changed.',
@@ -83,7 +83,7 @@ export const words = {
   'error.quota-reached.advice.action': 'Call, or go on under a new share.',
   'error.internal.message': 'The computer of your institution made a mistake while it answered.',
   'error.internal.safe':
-    'Records are sealed before they leave this browser, and a change is taken as a whole or not at all.',
+    'Records are locked before they leave this browser, and a change is taken as a whole or not at all.',
   'error.internal.action':
     'Look whether your last step has taken effect, then repeat it. Tell your institution the time of the error.',
   'error.sessions-full.message': 'Nobody else can sign in at your institution just now.',
@@ -190,7 +190,7 @@ export const words = {
     'With this person nothing can be shared, or they are not the one who asked.',
   'refusal.grant-exists': 'This share is there already.',
   'refusal.grant-unknown': 'There is no such share.',
-  'refusal.grant-revoked': 'This share was taken back. No institution converts for it any more.',
+  'refusal.grant-revoked': 'This share was taken back. Nothing more can be opened with it.',
   'refusal.grant-revoked.action': 'Ask with a new request if you still need to see it.',
   'refusal.grant-expired': 'This share has ended: its last day is over.',
   'refusal.grant-expired.action': 'Ask with a new request if you still need to see it.',

@@ -9,8 +9,10 @@ import type { WorkerContext } from '../context.ts';
 import { concernedAt, peopleAt } from './lines.ts';
 import { homeOf } from './people.ts';
 import { optionsOf } from '../call-options.ts';
+import { timesAt } from '../block-times.ts';
 
 export interface OfficeLine extends GuardianshipLine {
+  changedMs: number;
   patientName: string;
   guardianName: string;
   /** Who proposed it can not be the second voice. */
@@ -43,8 +45,14 @@ export async function guardianships(context: WorkerContext): Promise<OfficeView>
     return linesOf(id, all, head.time).map((line) => ({ ...line, isProposedByMe: isMine(all, line) }));
   });
   const active = ours.filter(({ status }) => status === 'active');
+  const timeOf = await timesAt(
+    client,
+    lines.map(({ changedHeight }) => changedHeight),
+    options,
+  );
+  const timed = lines.map((line) => ({ ...line, changedMs: timeOf(line.changedHeight) }));
   return {
-    lines: (await named(client, lines, options)).toSorted((a, b) => b.changedHeight - a.changedHeight),
+    lines: (await named(client, timed, options)).toSorted((a, b) => b.changedHeight - a.changedHeight),
     patients: await mapConcurrently(active, async (one) => ({
       id: toHex(one.id),
       name: await nameOf(client, one, options),

@@ -10,6 +10,7 @@ import { applicantLine, appliedAtMs, concernedAt } from './lines.ts';
 import type { Applicant } from './lines.ts';
 import { homeOf } from './people.ts';
 import { optionsOf } from '../call-options.ts';
+import { timesAt } from '../block-times.ts';
 
 /** A patient who wishes to come, or to leave. Ids are hex. */
 export interface MoveLine {
@@ -19,6 +20,8 @@ export interface MoveLine {
   /** Where she comes from, or wants to go. */
   institution: string;
   height: number;
+  /** 0 when it is out of reach. */
+  askedMs: number;
   receiveFromMs: number;
   /** The three days are over, or her home belongs no more. */
   isDue: boolean;
@@ -41,7 +44,7 @@ export async function moves(context: WorkerContext): Promise<MovesView> {
     move: Move,
     from: Uint8Array,
     { name, other }: { name: string; other: Uint8Array },
-  ): MoveLine => ({
+  ): Omit<MoveLine, 'askedMs'> => ({
     id: toHex(move.person),
     name,
     institution: institutionName(client, other),
@@ -71,7 +74,14 @@ export async function moves(context: WorkerContext): Promise<MovesView> {
   const leaving = wishes.map((move) =>
     line(move, home.id, { name: names.get(toHex(move.person)) ?? '', other: move.home }),
   );
-  return { coming, leaving };
+  const timeOf = await timesAt(
+    client,
+    [...coming, ...leaving].map(({ height }) => height),
+    options,
+  );
+  const timed = (lines: typeof coming): MoveLine[] =>
+    lines.map((one) => ({ ...one, askedMs: timeOf(one.height) }));
+  return { coming: timed(coming), leaving: timed(leaving) };
 }
 
 /** One who wishes to come, with what she says to this institution. */

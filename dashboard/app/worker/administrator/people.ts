@@ -10,6 +10,7 @@ import { fingerprintOf } from './fingerprint.ts';
 import { applicantLine, appliedAtMs, peopleAt, personLine } from './lines.ts';
 import type { Applicant, PersonLine } from './lines.ts';
 import { optionsOf } from '../call-options.ts';
+import { timesAt } from '../block-times.ts';
 
 export interface Decided {
   height: number;
@@ -24,8 +25,9 @@ export interface CareLine {
   doctor: string;
   doctorName: string;
   state: string;
-  createdHeight: number;
-  changedHeight: number;
+  /** 0 when it is out of reach. */
+  createdMs: number;
+  changedMs: number;
 }
 
 /** Something that was decided about people. */
@@ -149,16 +151,18 @@ async function careOf(
     assignments.flatMap(({ patient, doctor }) => [toHex(patient), toHex(doctor)]),
     options,
   );
-  const lines = assignments.map(({ patient, doctor, status, createdHeight, changedHeight }) => ({
+  const heights = assignments.flatMap(({ createdHeight, changedHeight }) => [createdHeight, changedHeight]);
+  const timeOf = await timesAt(client, heights, options);
+  const newest = assignments.toSorted((a, b) => b.changedHeight - a.changedHeight);
+  return newest.map(({ patient, doctor, status, createdHeight, changedHeight }) => ({
     patient: toHex(patient),
     patientName: names.get(toHex(patient)) ?? '',
     doctor: toHex(doctor),
     doctorName: names.get(toHex(doctor)) ?? '',
     state: status,
-    createdHeight,
-    changedHeight,
+    createdMs: timeOf(createdHeight),
+    changedMs: timeOf(changedHeight),
   }));
-  return lines.toSorted((a, b) => b.changedHeight - a.changedHeight);
 }
 
 export type Decision = 'approve' | 'refuse' | 'suspend' | 'reinstate';

@@ -1,5 +1,4 @@
 import { fromHex } from '#crypto';
-import type { EmergencyReason } from '#consensus/ledger';
 import type { WorkerContext } from '../context.ts';
 import type { EmergencyLines } from '../emergencies.ts';
 import type { Recipient } from '../record/recipients.ts';
@@ -7,7 +6,7 @@ import type { Written } from '../record/writing.ts';
 import type { BannerView } from '../record/holding.ts';
 import type { PatientView } from './chart.ts';
 import type { DelegateInput, Delegation } from './delegations.ts';
-import type { EmergencyOpened, EmergencyPlace } from './emergency.ts';
+import type { EmergencyInput, EmergencyOpened, EmergencyPlace } from './emergency.ts';
 import type { DoctorHome } from './home.ts';
 import type { NoteInput } from './notes.ts';
 import type { FoundPatients, KnownPatient } from './known.ts';
@@ -131,7 +130,7 @@ export const doctorCalls = {
 
   'doctor.request-emergency': async (
     context: WorkerContext,
-    input: { patient: string; reason: EmergencyReason; text: string; hours: number },
+    input: EmergencyInput,
   ): Promise<Done & { id: string }> => (await import('./emergency.ts')).requestEmergency(context, input),
 
   'doctor.open-emergency': async (context: WorkerContext, input: { id: string }): Promise<EmergencyOpened> =>

@@ -9,9 +9,11 @@ import type { Step } from '../messages.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
 import { groundOf } from '../record/read.ts';
-import { namesOfPatients, searchedPatient } from './known.ts';
+import { knownPatients, namesOfPatients, searchedPatient } from './known.ts';
 import { recordOf } from './shared.ts';
 import type { SharedOpened } from './shared.ts';
+import { reasonText } from '../emergency-text.ts';
+import type { PersonView } from '../record/person.ts';
 
 const DIRECTORY_MS = 2_000;
 
@@ -42,7 +44,10 @@ export async function emergencies(
     mine.map(({ patient }) => patient),
   );
   return {
-    lines: mine.map((line) => ({ ...line, patientName: names.get(line.patient)?.name ?? line.patientName })),
+    lines: mine.map((line) => ({
+      ...line,
+      patientName: names.get(line.patient)?.name ?? (line.patientName || (line.about?.name ?? '')),
+    })),
     older,
   };
 }
@@ -61,14 +66,31 @@ export async function emergencyPlace(
   };
 }
 
+export interface EmergencyInput {
+  patient: string;
+  /** What the doctor calls a patient of whom there is nothing but a card. */
+  name?: string;
+  reason: EmergencyReason;
+  text: string;
+  hours: number;
+}
+
+/** Of somebody found by name, or of whom something was shared. An emergency does not wait for a name. */
+async function knownAs(context: WorkerContext, patient: string): Promise<PersonView | undefined> {
+  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(DIRECTORY_MS)]);
+  const searched = searchedPatient(context.signedIn().client, patient);
+  if (searched !== undefined) return searched;
+  const known = await knownPatients({ ...context, signal }).catch(() => []);
+  return known.find(({ id }) => id === patient)?.person;
+}
+
 export async function requestEmergency(
   context: WorkerContext,
-  input: { patient: string; reason: EmergencyReason; text: string; hours: number },
+  input: EmergencyInput,
 ): Promise<{ id: string; height: number }> {
   const { client } = context.signedIn();
-  // Who vouches is to know of whom: the text is sealed to those who may judge it, and the form leaves room for the name.
-  const about = searchedPatient(client, input.patient);
-  const text = [about && `${about.name} (${about.born})`, input.text.trim()].filter(Boolean).join(': ');
+  const about = (await knownAs(context, input.patient)) ?? { name: input.name ?? '', born: '' };
+  const text = reasonText(about, input.text.trim());
   const { emergency, height } = await client.emergencies.request(
     {
       readers: await reviewersFor(context, idOf(input.patient)),

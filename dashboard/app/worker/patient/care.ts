@@ -6,7 +6,7 @@ import { institutionsOf } from '../institutions.ts';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
 import { writeDemographicsOnce } from './demographics.ts';
-import { timeAt } from '../record/proof.ts';
+import { timeAt } from '../block-times.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
 import { summaryOnRecord, writeEmergencySummary } from './emergency-summary.ts';
@@ -107,7 +107,9 @@ export async function emergency(context: WorkerContext): Promise<EmergencyView> 
   const found = (await Promise.all(ids.map((id) => client.emergencies.find(id, options)))).flatMap(
     (one) => one ?? [],
   );
-  const texts = await Promise.all(found.map(({ id }) => reasonOf(client, id, options)));
+  const texts = await Promise.all(
+    found.map(async ({ id }) => (await reasonOf(client, id, options))?.text ?? null),
+  );
   const names = await namesOf(
     client,
     found.map(({ doctor }) => toHex(doctor)),

@@ -4,7 +4,7 @@ import { ClientError } from '#node/client';
 import type { EnrolmentCode } from '#node/client';
 import { monthsBetween } from '#node/records';
 import type { WorkerContext } from '../context.ts';
-import { timeAt } from '../record/proof.ts';
+import { timeAt } from '../block-times.ts';
 import { selfOf } from '../self.ts';
 import { idOf } from '../directory.ts';
 

@@ -5,7 +5,7 @@ import { ClientError } from '#node/client';
 import { idOf } from '../directory.ts';
 import { linesOf } from '../guardianships.ts';
 import type { GuardianshipLine } from '../guardianships.ts';
-import { timeAt } from '../record/proof.ts';
+import { timeAt } from '../block-times.ts';
 import type { WorkerContext } from '../context.ts';
 import { writeDemographicsOnce } from './demographics.ts';
 import { selfOf } from '../self.ts';

@@ -5,7 +5,7 @@ import type { Profile } from '#node/client';
 import { idOf, institutionName, profileOf } from '../directory.ts';
 import { institutionsOf } from '../institutions.ts';
 import type { WorkerContext } from '../context.ts';
-import { timeAt } from '../record/proof.ts';
+import { timeAt } from '../block-times.ts';
 import { selfOf } from '../self.ts';
 
 interface Institution {

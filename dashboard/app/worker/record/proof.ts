@@ -8,14 +8,6 @@ export interface ProofView {
   total: number;
 }
 
-/** When the block of this height was agreed, Unix milliseconds; 0 when it is out of reach now. */
-export async function timeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {
-  return await client.chain.block(height, options).then(
-    ({ header }) => header.time,
-    () => 0,
-  );
-}
-
 /** Who signed a block, from its verified certificate. */
 export async function proofAt(client: PhrClient, height: number, options: CallOptions): Promise<ProofView> {
   const total = institutionsOf(client).length;

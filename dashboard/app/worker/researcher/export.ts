@@ -1,8 +1,8 @@
 import { fromHex, toHex } from '#crypto';
 import type { CallOptions, OpenedRecord, PhrClient } from '#node/client';
 import { ClientError } from '#node/client';
-import { exportForResearch, parseResource } from '#node/records';
-import type { Resource } from '#node/records';
+import { cohortTable, exportForResearch, parseResource } from '#node/records';
+import type { CohortRow, Resource } from '#node/records';
 import { everyInstitution } from '../institutions.ts';
 import { studies } from './studies.ts';
 
@@ -18,6 +18,9 @@ export interface StudyExportInput {
 export interface StudyExport {
   name: string;
   bytes: Uint8Array;
+  /** The measured numbers of it: summed up, and one by one as CSV. */
+  rows: CohortRow[];
+  csv: Uint8Array;
   /** Patients whose grants were used. */
   patients: number;
   /** Records that were opened: each is a line that its patient sees. */
@@ -69,7 +72,13 @@ export async function exportStudy(
     dates,
     write: (line) => void parts.push(line),
   });
+  const { rows, csv } = cohortTable(
+    parts.map((line) => parseResource(line)),
+    Date.now(),
+  );
   return {
+    rows,
+    csv: new Uint8Array(await new Blob(csv).arrayBuffer()),
     name: `${protocol.replaceAll(/[^A-Za-z0-9.-]/g, '-')}.ndjson`,
     bytes: new Uint8Array(await new Blob(parts as BlobPart[]).arrayBuffer()),
     patients: live.length,

@@ -18,8 +18,7 @@ export const words: Translation<typeof en> = {
   'ties.moving.none': 'لا توجد مؤسسة أخرى',
   'ties.moving.none.text': 'لا ينتمي أحد غيرها إلى هذه الشبكة الآن.',
   'ties.moving.what': 'ماذا يعني الانتقال',
-  'ties.moving.stays':
-    'تبقى كما هي مفاتيحك وسجلاتك وأجهزتك وما تشاركه وأطباؤك وأوصياؤك. لا يُنسخ شيء ولا يُختم من جديد.',
+  'ties.moving.stays': 'تبقى كما هي مفاتيحك وسجلاتك وأجهزتك وما تشاركه وأطباؤك وأوصياؤك. لا يُنسخ شيء.',
   'ties.moving.changes':
     'ما إن تُستقبل حتى تقترح المؤسسة الجديدة الأطباء، وتستطيع إيقاف حسابك أو استعادته، وتُبلَّغ بحالات الطوارئ. ولا تعود السابقة تستطيع ذلك.',
   'ties.moving.who':
@@ -28,13 +27,13 @@ export const words: Translation<typeof en> = {
   'ties.moving.sign-in':
     'تواصل تسجيل الدخول على هذا العنوان. أما على عنوان المؤسسة الجديدة فافتح حسابك برمز الاستعادة مرة واحدة واختر هناك عبارة مرور.',
   'ties.moving.visible':
-    'ترى الشبكة أن رقما ينتقل، وبين أي مؤسستين. أما ما تقوله عن نفسك فمختوم لمسؤولي المؤسسة الجديدة.',
+    'ترى الشبكة أن رقما ينتقل، وبين أي مؤسستين. أما ما تقوله عن نفسك فلا يقرؤه إلا مسؤولو المؤسسة الجديدة.',
   'ties.moving.begin': 'اطلب مؤسسة أخرى',
   'ties.moving.choose': 'إلى أين',
   'ties.moving.choose.missing': 'اختر مؤسسة',
-  'ties.moving.sees': 'ما أدخلته مختوم لمسؤولي {name} ولك.',
+  'ties.moving.sees': 'لا يقرأ ما أدخلته إلا أنت ومسؤولو {name}.',
   'ties.moving.submit': 'وقّع واطلب',
-  'ties.moving.working': 'ختم ما قلته وتقديم الطلب',
+  'ties.moving.working': 'جار إرسال طلبك',
   'ties.moving.waiting': 'تطلب من {name} أن تستقبلك',
   'ties.moving.waiting.since': 'طُلب في',
   'ties.moving.waiting.from': 'تستطيع استقبالك من',
@@ -75,7 +74,7 @@ export const words: Translation<typeof en> = {
   'ties.guardian.decline.action': 'وقّع الرفض',
   'ties.guardian.ward.open': 'افتح السجل',
   'ties.guardian.ward.keys':
-    'لم يُختم لك شيء بعد. يعطي صاحب السجل المفاتيح في صفحة الأوصياء عنده، أو طبيب معالج في صفحة «مرضاي».',
+    'لا تستطيع فتح السجل بعد. يعطي صاحب السجل المفاتيح في صفحة الأوصياء عنده، أو طبيب معالج في صفحة «مرضاي».',
   'ties.guardian.lay-down': 'التوقف عن التصرف',
   'ties.guardian.lay-down.title': 'أتتوقف عن التصرف عن هذا الشخص؟',
   'ties.guardian.lay-down.text':
@@ -97,7 +96,6 @@ export const words: Translation<typeof en> = {
   'ties.guardian.office.state': 'الحالة',
   'ties.guardian.office.until': 'حتى',
   'ties.guardian.office.changed': 'آخر تغيير',
-  'ties.guardian.office.block': 'الكتلة {height}',
   'ties.guardian.office.action': 'الإجراء',
   'ties.guardian.office.confirm': 'تأكيد',
   'ties.guardian.office.confirm.title': 'أتؤكد هذا الوصي؟',
@@ -106,19 +104,19 @@ export const words: Translation<typeof en> = {
   'ties.guardian.office.end': 'إنهاء',
   'ties.guardian.office.end.title': 'أتنهي هذه الوصاية؟',
   'ties.guardian.office.end.text':
-    'منذ ذلك الحين لا يوقّع {guardian} شيئا عن {patient}. والمفاتيح التي خُتمت سابقا تفتح ما كُتب سابقا، حتى تُختم من جديد.',
+    'منذ ذلك الحين لا يوقّع {guardian} شيئا عن {patient}. وتظل مفاتيحه تفتح ما كُتب سابقا.',
   'ties.guardian.office.sign': 'وقّع',
   'ties.guardian.office.propose': 'اقتراح وصي',
   'ties.guardian.office.propose.text':
     'الوصي مسجل كمريض في أي مؤسسة: فلا يدل دور على من هو وصي. ويؤكده مسؤول آخر من مؤسستك.',
   'ties.guardian.office.choose': 'اختر',
   'ties.guardian.office.elsewhere': 'شخص من مؤسسة أخرى',
-  'ties.guardian.office.number': 'رقم حساب الوصي',
-  'ties.guardian.office.number.hint': '64 حرفا ورقما، وهو في صفحة حساب الوصي.',
+  'ties.guardian.office.number': 'بطاقة الوصي',
+  'ties.guardian.office.number.hint': 'امسح الرمز في صفحة «حسابي» عنده، أو الصق الرقم الذي نسخه منها.',
   'ties.guardian.office.until.hint': 'سنتان من الآن على الأكثر.',
   'ties.guardian.office.patient.missing': 'اختر المريض',
   'ties.guardian.office.guardian.missing': 'اختر الوصي',
-  'ties.guardian.office.number.wrong': 'أدخل 64 حرفا ورقما',
+  'ties.guardian.office.number.wrong': 'امسح البطاقة أو الصق الرقم كاملا',
   'ties.guardian.office.same': 'لا أحد وصي على نفسه',
   'ties.guardian.office.until.wrong': 'اختر يوما من الغد فصاعدا، وسنتين من الآن على الأكثر',
   'ties.guardian.office.submit': 'وقّع الاقتراح',

@@ -18,7 +18,7 @@ export const words = {
   'ties.moving.none.text': 'Nobody else belongs to this network now.',
   'ties.moving.what': 'What a move means',
   'ties.moving.stays':
-    'Your keys, your records, your devices, what you share, your doctors and your guardians stay as they are. Nothing is copied or sealed again.',
+    'Your keys, your records, your devices, what you share, your doctors and your guardians stay as they are. Nothing is copied.',
   'ties.moving.changes':
     'As soon as you are received, the new institution proposes doctors, can suspend or recover your account, and hears of emergencies. The former one can not any more.',
   'ties.moving.who':
@@ -28,13 +28,13 @@ export const words = {
   'ties.moving.sign-in':
     'You go on signing in at this address. At the address of the new institution, open your account with the recovery code once and choose a passphrase there.',
   'ties.moving.visible':
-    'The network sees that a number moves, and between which institutions. What you say of yourself is sealed to the administrators of the new one.',
+    'The network sees that a number moves, and between which institutions. Only the administrators of the new one can read what you say of yourself.',
   'ties.moving.begin': 'Ask another institution',
   'ties.moving.choose': 'Where to',
   'ties.moving.choose.missing': 'Choose an institution',
-  'ties.moving.sees': 'What you entered is sealed to the administrators of {name} and to you.',
+  'ties.moving.sees': 'Only you and the administrators of {name} can read what you entered.',
   'ties.moving.submit': 'Sign and ask',
-  'ties.moving.working': 'sealing what you say, and asking',
+  'ties.moving.working': 'sending your request',
   'ties.moving.waiting': 'You ask {name} to receive you',
   'ties.moving.waiting.since': 'Asked',
   'ties.moving.waiting.from': 'Can receive you from',
@@ -78,7 +78,7 @@ export const words = {
   'ties.guardian.decline.action': 'Sign the refusal',
   'ties.guardian.ward.open': 'Open the record',
   'ties.guardian.ward.keys':
-    'Nothing is sealed to you yet. The patient gives the keys on their page of guardians, or a doctor in charge on the page “My patients”.',
+    'You can not open the record yet. The patient gives the keys on their page of guardians, or a doctor in charge on the page “My patients”.',
   'ties.guardian.lay-down': 'Act no more',
   'ties.guardian.lay-down.title': 'Act for this person no more?',
   'ties.guardian.lay-down.text':
@@ -100,7 +100,6 @@ export const words = {
   'ties.guardian.office.state': 'State',
   'ties.guardian.office.until': 'Until',
   'ties.guardian.office.changed': 'Last change',
-  'ties.guardian.office.block': 'block {height}',
   'ties.guardian.office.action': 'Action',
   'ties.guardian.office.confirm': 'Confirm',
   'ties.guardian.office.confirm.title': 'Confirm this guardian?',
@@ -109,19 +108,20 @@ export const words = {
   'ties.guardian.office.end': 'End',
   'ties.guardian.office.end.title': 'End this guardianship?',
   'ties.guardian.office.end.text':
-    'From then on {guardian} signs nothing for {patient}. Keys that were sealed before open what was written before, until they are sealed anew.',
+    'From then on {guardian} signs nothing for {patient}. The keys that they have still open what was written before.',
   'ties.guardian.office.sign': 'Sign',
   'ties.guardian.office.propose': 'Propose a guardian',
   'ties.guardian.office.propose.text':
     'A guardian is registered as a patient, at any institution: so no role tells who is one. Another administrator of yours confirms.',
   'ties.guardian.office.choose': 'Choose',
   'ties.guardian.office.elsewhere': 'Somebody of another institution',
-  'ties.guardian.office.number': 'Account number of the guardian',
-  'ties.guardian.office.number.hint': '64 letters and digits; it stands on the account page of the guardian.',
+  'ties.guardian.office.number': 'Card of the guardian',
+  'ties.guardian.office.number.hint':
+    'Scan the code on their page “My account”, or paste the number that they copied there.',
   'ties.guardian.office.until.hint': 'At most two years ahead.',
   'ties.guardian.office.patient.missing': 'Choose the patient',
   'ties.guardian.office.guardian.missing': 'Choose the guardian',
-  'ties.guardian.office.number.wrong': 'Enter 64 letters and digits',
+  'ties.guardian.office.number.wrong': 'Scan the card, or paste the whole number',
   'ties.guardian.office.same': 'Nobody is their own guardian',
   'ties.guardian.office.until.wrong': 'Choose a day from tomorrow on, at most two years ahead',
   'ties.guardian.office.submit': 'Sign the proposal',

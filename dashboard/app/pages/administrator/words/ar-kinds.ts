@@ -15,7 +15,7 @@ export const kindWords: Translation<typeof en> = {
   'administrator.kind.assignment.create': 'اقتراح طبيب',
   'administrator.kind.assignment.accept': 'قبول طبيب',
   'administrator.kind.assignment.end': 'انتهاء تعيين',
-  'administrator.kind.keyring.update': 'ختم المفاتيح للمسؤولين عن الرعاية',
+  'administrator.kind.keyring.update': 'تسليم المفاتيح للمسؤولين عن الرعاية',
   'administrator.kind.record.anchor': 'كتابة سجلات',
   'administrator.kind.record.erase': 'محو سجلات',
   'administrator.kind.grant.request': 'طلب وصول',

@@ -13,7 +13,7 @@ export const kindWords = {
   'administrator.kind.assignment.create': 'Doctor proposed',
   'administrator.kind.assignment.accept': 'Doctor accepted',
   'administrator.kind.assignment.end': 'Assignment ended',
-  'administrator.kind.keyring.update': 'Keys sealed to those in charge',
+  'administrator.kind.keyring.update': 'Keys given to those in charge',
   'administrator.kind.record.anchor': 'Records written',
   'administrator.kind.record.erase': 'Records erased',
   'administrator.kind.grant.request': 'Access asked for',

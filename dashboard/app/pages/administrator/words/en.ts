@@ -2,8 +2,7 @@ import { kindWords } from './en-kinds.ts';
 
 export const words = {
   ...kindWords,
-  'administrator.reading': 'Reading the ledger and checking it',
-  'administrator.in-block': 'block {height}',
+  'administrator.reading': 'Reading and checking',
   'administrator.column.name': 'Name',
   'administrator.column.role': 'Role',
   'administrator.column.state': 'State',
@@ -37,7 +36,7 @@ export const words = {
   'administrator.profile.id': 'Account number',
   'administrator.home.title': 'What waits for you',
   'administrator.home.menu': 'Home',
-  'administrator.home.lead': 'Applications and emergencies of your institution, as the ledger has them now.',
+  'administrator.home.lead': 'Applications and emergencies of your institution.',
   'administrator.home.quiet': 'Nothing waits for you',
   'administrator.home.quiet.text':
     'New applications and emergencies appear here by themselves when you open this page.',
@@ -81,8 +80,7 @@ export const words = {
   'administrator.decide.refuse.hint':
     'For good: whoever is refused has to apply anew. One administrator is enough.',
   'administrator.decide.reason': 'Reason',
-  'administrator.decide.reason.hint':
-    'Sealed to the person concerned. The ledger shows that there is one, not what it says.',
+  'administrator.decide.reason.hint': 'Only the person concerned can read it. Others see that there is one.',
   'administrator.decide.reason.missing': 'Write why: the person concerned has a right to know',
   'administrator.decide.submit': 'Sign the decision',
   'administrator.decide.over': 'This is decided',
@@ -96,7 +94,7 @@ export const words = {
   },
   'administrator.decided.half.text': 'A different administrator of your institution has to approve as well.',
   'administrator.decided.refused': 'Refused',
-  'administrator.decided.refused.text': 'The reason was sealed to the applicant.',
+  'administrator.decided.refused.text': 'Only the applicant can read the reason.',
   'administrator.guardians.menu': 'Guardians',
   'administrator.decide.matches':
     'Ask about it before you approve: one person has one registration. Who lost its keys gets it back by a recovery.',
@@ -114,13 +112,13 @@ export const words = {
     'They need not ask you. If somebody else has their key, suspend the account or start a recovery before the three days are over: either stops the move.',
   'administrator.moves.from': 'From',
   'administrator.moves.to': 'To',
-  'administrator.moves.since': 'Asked in',
+  'administrator.moves.since': 'Asked',
   'administrator.moves.due': 'Can be received',
   'administrator.moves.due.now': 'now',
   'administrator.moves.due.left': 'any time now',
   'administrator.move.title': 'Receive a patient',
   'administrator.move.lead':
-    'Compare what they say with a document at the desk. It is sealed to your administrators; the ledger does not show it.',
+    'Compare what they say with a document at the desk. Only your administrators can read it.',
   'administrator.move.unread': 'You can not read what this person says',
   'administrator.move.unread.text':
     'They said nothing to your institution, or said it before you were its administrator. They can ask again.',
@@ -175,14 +173,20 @@ export const words = {
   'administrator.standing.suspended':
     'This account is suspended: it can neither sign in nor change anything.',
   'administrator.standing.recovery': 'A recovery of this account is open',
+  'administrator.lost.title': 'They have lost everything',
+  'administrator.lost.one':
+    'Let them scan this code with their own phone, or send them the link. It opens nothing.',
+  'administrator.lost.two':
+    'On that page they make new keys, keep the new recovery code, and save a file for you.',
+  'administrator.lost.three': 'Look at their passport, and start the recovery with that file.',
+  'administrator.lost.link': 'Link for new keys',
   'administrator.standing.end-sessions': 'End all sessions',
-  'administrator.standing.ended':
-    'All sessions at this node have ended. Whoever has the keys can sign in again.',
+  'administrator.standing.ended': 'All sessions here have ended. Whoever has the keys can sign in again.',
   'administrator.standing.suspend': 'Suspend',
   'administrator.standing.reinstate': 'Reinstate',
   'administrator.standing.suspend.title': 'Suspend this account?',
   'administrator.standing.suspend.text':
-    'Within one block all sessions end, nothing can be changed with these keys, and no node converts for them. What the person has read stays read. Bringing them back may take two administrators.',
+    'All sessions end, nothing can be changed with these keys, and nothing that is shared opens for them. What the person has read stays read. Bringing them back may take two administrators.',
   'administrator.standing.reinstate.title': 'Reinstate this account?',
   'administrator.standing.reinstate.text': 'The account can sign in and act again.',
   'administrator.standing.reinstate.dual':
@@ -210,7 +214,7 @@ export const words = {
   'administrator.assign.none': 'There is no doctor to assign',
   'administrator.assign.none.text':
     'Every active doctor of the network is assigned or proposed to this patient already.',
-  'administrator.assign.consent': 'The ledger shows who may come to treat whom. It shows no reason.',
+  'administrator.assign.consent': 'All institutions see who may come to treat whom, and no reason.',
   'administrator.assign.submit': 'Propose this doctor',
   'administrator.assign.done': 'Proposed',
   'administrator.assign.done.text': 'The patient sees it under “My doctors” and decides.',
@@ -221,8 +225,8 @@ export const words = {
   'administrator.care.caption': 'Assignments',
   'administrator.care.none.patient': 'No doctor was assigned so far.',
   'administrator.care.none.doctor': 'No patient so far.',
-  'administrator.care.assigned': 'Proposed in',
-  'administrator.care.changed': 'Last change in',
+  'administrator.care.assigned': 'Proposed',
+  'administrator.care.changed': 'Last change',
   'administrator.care.end': 'End',
   'administrator.care.devices': {
     one: '{count} device enrolled by the patient',
@@ -233,7 +237,6 @@ export const words = {
   'administrator.history.what': 'What',
   'administrator.history.by': 'Signed by',
   'administrator.history.when': 'When',
-  'administrator.history.block': 'Block',
   'administrator.emergencies.title': 'Emergency accesses',
   'administrator.emergencies.menu': 'Emergencies',
   'administrator.emergencies.lead':
@@ -251,7 +254,7 @@ export const words = {
   'administrator.emergency.reason.BTG': 'Break the glass: no other way in time',
   'administrator.emergency.reason.DISASTER': 'Disaster',
   'administrator.emergency.text': 'What the doctor wrote',
-  'administrator.emergency.text.sealed': 'Not sealed to you, or it does not open',
+  'administrator.emergency.text.sealed': 'You are not among those who can read it, or it is damaged',
   'administrator.emergency.requested': 'Asked',
   'administrator.emergency.homes': 'Institutions',
   'administrator.emergency.homes.text': 'doctor of {doctor}, patient of {patient}',
@@ -262,7 +265,8 @@ export const words = {
     one: '{count} hour after somebody vouches',
     other: '{count} hours after somebody vouches',
   },
-  'administrator.emergency.ended': 'Ended in',
+  'administrator.emergency.ended': 'Ended',
+  'administrator.emergency.about': 'Patient, as the doctor says',
   'administrator.emergency.verdict': 'Judgement',
   'administrator.emergency.verdict.none': 'Not reviewed yet',
   'administrator.emergency.verdict.justified': 'Justified, says {name}',
@@ -273,8 +277,7 @@ export const words = {
     'Speak with the doctor first. With your signature the institutions release the emergency record to them, until the time is over or somebody ends it. Your name stands in the list of the patient.',
   'administrator.emergency.end': 'End it now',
   'administrator.emergency.end.title': 'End this emergency now?',
-  'administrator.emergency.end.text':
-    'From the next block on no institution releases anything more. What was read stays read.',
+  'administrator.emergency.end.text': 'From then on nothing more can be opened. What was read stays read.',
   'administrator.emergency.justified': 'Justified',
   'administrator.emergency.justified.title': 'Judge it as justified?',
   'administrator.emergency.justified.text': 'Your judgement is final and stands in the list of the patient.',
@@ -289,7 +292,7 @@ export const words = {
   'administrator.recovery.start': 'Start one',
   'administrator.recovery.file': 'Request file',
   'administrator.recovery.file.hint':
-    'The person makes it on the page “Recover access” and keeps the new recovery code.',
+    'The person makes it with a link from you: find them under “People”, then press “They have lost everything”.',
   'administrator.recovery.file.large': 'This file is too large to be a request',
   'administrator.recovery.fingerprint': 'Letters of the new keys',
   'administrator.recovery.compare':
@@ -302,7 +305,7 @@ export const words = {
   'administrator.recovery.veto': 'Stop it',
   'administrator.recovery.limit': 'What a recovery gives back, and what not',
   'administrator.recovery.limit.text':
-    'It gives back the right to sign. Records open again when somebody who still has the keys, a doctor in charge or another device of the person, seals them to the new keys. Administrators alone read nothing.',
+    'It gives back the right to sign. Records open again when somebody who still has the keys, a doctor in charge or another device of the person, opens them to the new keys. Administrators alone read nothing.',
   'administrator.backups.title': 'Backups and pages',
   'administrator.backups.menu': 'Backups and pages',
   'administrator.backups.lead':

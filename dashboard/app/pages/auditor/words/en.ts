@@ -93,6 +93,13 @@ export const words = {
   'auditor.refusals.empty.text':
     'Refusals of the ledger leave no trace there: a refused transaction is in no block.',
   'auditor.refusals.code': 'Reason',
+  'auditor.refusals.why.revoked': 'It had been taken back',
+  'auditor.refusals.why.over': 'Its time was over',
+  'auditor.refusals.why.closed': 'The account was not active',
+  'auditor.refusals.why.outside': 'It is not what was shared',
+  'auditor.refusals.why.unvouched': 'Nobody had vouched',
+  'auditor.refusals.why.late': 'The request came too late',
+  'auditor.refusals.why.other': 'This node could not check or serve it',
   'auditor.refusals.who': 'Who tried',
   'auditor.refusals.count': 'Times',
   'auditor.refusals.first': 'First',

@@ -1,5 +1,5 @@
 import type { Translation } from '../../../words/words.ts';
-import type { messageWords as en } from './en-messages.ts';
+import type { messageWords as en } from './en.ts';
 
 export const messageWords: Translation<typeof en> = {
   'patient.messages.lead.patient': 'اكتب إلى أطبائك واقرأ ما كتبوه إليك.',
@@ -32,8 +32,10 @@ export const messageWords: Translation<typeof en> = {
   'patient.messages.back': 'كل الرسائل',
   'patient.advice.answers': 'رد من {name}',
   'patient.advice.text': 'ردك على {name}',
-  'patient.advice.readers': 'لا يقرؤه غيركما، وليس جزءا من السجل. ما لا يحتمل الانتظار يحتاج إلى اتصال.',
+  'patient.advice.readers':
+    'لا يقرؤه غيركما، إلا إذا أضافه الطبيب المعالج إلى السجل. ما لا يحتمل الانتظار يحتاج إلى اتصال.',
   'patient.advice.send': 'أرسل الرد',
+  'patient.advice.sent': 'وصل ردك إلى مؤسسته.',
   'patient.advice.unopened': {
     one: 'رسالة واحدة يتعذر فتحها. اطلبها مجددا.',
     two: 'رسالتان يتعذر فتحهما. اطلبهما مجددا.',

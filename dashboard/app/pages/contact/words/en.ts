@@ -36,8 +36,9 @@ export const messageWords = {
   'patient.advice.answers': 'Answer from {name}',
   'patient.advice.text': 'Your answer to {name}',
   'patient.advice.readers':
-    'Only the two of you can read it, and it is no part of the record. What can not wait needs a call.',
+    'Only the two of you can read it, unless the doctor in charge adds it to the record. What can not wait needs a call.',
   'patient.advice.send': 'Send the answer',
+  'patient.advice.sent': 'Your answer has arrived at their institution.',
   'patient.advice.unopened': {
     one: '{count} message can not be opened. Ask for it again.',
     other: '{count} messages can not be opened. Ask for them again.',

@@ -107,8 +107,11 @@ export const words: Translation<typeof en> = {
   'doctor.search.title': 'البحث في السجل',
   'doctor.search.lead': 'لا ترى المؤسسات الكلمات ولا النتائج.',
   'doctor.search.words': 'ما تبحث عنه',
-  'doctor.search.hint':
-    'كلمات كاملة كما وردت في السجل، مثل potassium: يجب أن تتطابق كلها. وتصلح الرموز والمجالات أيضا: \u2066loinc:4548-4\u2069, \u20668867-4>=100\u2069, \u20668867-4=150..160\u2069',
+  'doctor.search.hint': 'كلمات كاملة كما وردت في السجل، مثل potassium: يجب أن تتطابق كلها.',
+  'doctor.search.more': 'طرق أخرى للبحث',
+  'doctor.search.codes':
+    'رمز LOINC: \u2066loinc:4548-4\u2069. قيمة لرمز: \u20668867-4>=100\u2069 أو \u20668867-4=150..160\u2069.',
+  'doctor.search.codes.shared': 'في المشاركة قد يعرض المجال ما يجاوره أيضا.',
   'doctor.search.missing': 'أدخل ما تبحث عنه',
   'doctor.search.working': 'البحث وفحص الإثباتات',
   'doctor.search.found': {
@@ -205,13 +208,12 @@ export const words: Translation<typeof en> = {
   'doctor.granted.sheet.printed': 'طُبع',
   'doctor.granted.sheet.limit': 'الفتح مدوّن في قائمة المريض، أما طباعته على الورق فلا.',
   'doctor.granted.over': 'انتهت هذه المشاركة',
-  'doctor.granted.over.text': 'لا تحوّل أي مؤسسة لأجلها بعد الآن. اطلب مجددا إن كنت ما زلت بحاجة إليها.',
+  'doctor.granted.over.text': 'لم يعد يُفتح بها شيء. اطلب مجددا إن كنت ما زلت بحاجة إليها.',
   'doctor.granted.holds':
     'الحساسية والحالات المرضية والأدوية وما شابهها، مهما كان تاريخها، بقدر ما شورك معك. فتحه سطر يراه المريض.',
   'doctor.granted.holds.open': 'افتح أهم المعلومات الطبية',
   'doctor.granted.search': 'ابحث عن سجلات',
-  'doctor.granted.search.hint':
-    'اتركه فارغا لعرض الكل. قد يعرض مجال مثل \u20668867-4=150..160\u2069 ما يجاوره أيضا. أنك بحثت سطر؛ أما عمّ بحثت فلا يعرفه أحد.',
+  'doctor.granted.search.hint': 'اتركه فارغا لعرض كل شيء. يرى المريض أنك بحثت، ولا يرى عمّ بحثت.',
   'doctor.granted.found': {
     zero: 'لم يوجد سجل',
     one: 'وُجد سجل واحد',
@@ -220,9 +222,14 @@ export const words: Translation<typeof en> = {
     other: 'وُجد {count} سجلا',
   },
   'doctor.granted.none': 'لا يوجد شيء تحت هذه المشاركة.',
-  'doctor.granted.open': { one: 'افتحه', two: 'افتح الاثنين', other: 'افتح {count}' },
-  'doctor.granted.line': 'كل ضغطة سطر يراه المريض باسمك وبالسجلات.',
-  'doctor.granted.opening': 'سؤال المؤسسات عن التحويل',
+  'doctor.granted.open': {
+    one: 'افتحه',
+    two: 'افتح السجلين',
+    few: 'افتح {count} سجلات',
+    other: 'افتح {count} سجلا',
+  },
+  'doctor.granted.line': 'يرى المريض اسمك والسجلات التي تفتحها.',
+  'doctor.granted.opening': 'جار فتح السجلات',
   'doctor.opened.title': {
     one: 'فُتح سجل واحد',
     two: 'فُتح سجلان',
@@ -237,6 +244,7 @@ export const words: Translation<typeof en> = {
   'doctor.opened.refusals': 'لم تشارك:',
   'doctor.opened.liars': 'أجابت كذبا، والدليل محفوظ:',
   'doctor.opened.receipt': 'حفظ الإيصال',
+  'doctor.opened.details': 'التفاصيل: إيصالات تثبت ذلك',
   'doctor.emergency.title': 'الوصول الطارئ',
   'doctor.emergency.lead': 'لمريض لا يمكن سؤاله. لا يكون صامتا أبدا.',
   'doctor.emergency.one': 'تذكر سببا وتؤكد أنك أنت.',
@@ -244,6 +252,8 @@ export const words: Translation<typeof en> = {
   'doctor.emergency.three': 'يحصل المريض على سطر فورا. وينتهي الوصول من تلقاء نفسه.',
   'doctor.emergency.four': 'يراجعه شخص لم يشارك فيه.',
   'doctor.emergency.form': 'طلب الوصول',
+  'doctor.emergency.name': 'اسمه إن كنت تعرفه',
+  'doctor.emergency.name.hint': 'للمسؤول الذي يضمن الطلب: البطاقة لا تذكره.',
   'doctor.emergency.reason': 'السبب',
   'doctor.emergency.reason.disaster': 'كارثة',
   'doctor.emergency.reason.missing': 'اختر سببا',

@@ -3,14 +3,14 @@ export const words = {
   'sealed.title': 'Your record after a recovery',
   'sealed.lead': 'You have your account back. Your record may still be locked with the key that was lost.',
   'sealed.open': 'Your record is open to you',
-  'sealed.open.text': 'Nothing of it is sealed to a key that you lost.',
+  'sealed.open.text': 'Nothing of it needs a key that you lost.',
   'sealed.home': 'To your health record',
   'sealed.done': 'Your record is open again',
-  'sealed.what': 'Your record is sealed to the keys that you lost',
+  'sealed.what': 'Your record is locked with the keys that you lost',
   'sealed.why':
-    'Your account has new keys. Nobody kept a copy of the former ones, so what was sealed to them does not open by itself.',
+    'Your account has new keys. Nobody kept a copy of the former ones, so what was locked with them does not open by itself.',
   'sealed.why.date':
-    'Your institution gave your account new keys on {date}. Nobody kept a copy of the former ones, so what was sealed to them does not open by itself.',
+    'Your institution gave your account new keys on {date}. Nobody kept a copy of the former ones, so what was locked with them does not open by itself.',
   'sealed.safe':
     'Nothing is lost: all records are where they were. Neither your institution nor any other that keeps them can read them.',
   'sealed.shares': {
@@ -19,7 +19,7 @@ export const words = {
   },
   'sealed.helpers': 'Who can open it for you',
   'sealed.helpers.text':
-    'These people have your keys. Call one of them: under “My patients” there is a button that seals your record to your new keys. It takes a moment.',
+    'These people have your keys. Call one of them: under “My patients” there is a button that opens your record to your new keys. It takes a moment.',
   'sealed.helpers.none': 'No doctor in charge, guardian or doctor who covers has your keys.',
   'sealed.look': 'Look whether it was done',
   'sealed.code': 'You found your former recovery code',
@@ -39,6 +39,6 @@ export const words = {
   'sealed.anew.action': 'Begin a new record',
   'sealed.anew.title': 'Give up the former record?',
   'sealed.anew.final':
-    'The former record then stays sealed for good, even if the paper is found later. Devices must be enrolled again. This can not be undone.',
-  'sealed.working': 'sealing your record to your new keys',
+    'The former record then stays locked for good, even if the paper is found later. Devices must be enrolled again. This can not be undone.',
+  'sealed.working': 'opening your record to your new keys',
 };

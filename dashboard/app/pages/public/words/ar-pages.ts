@@ -63,7 +63,7 @@ export const pageWords: Translation<typeof en> = {
   'public.sheet.title': 'رمز الاستعادة',
   'public.sheet.text':
     'إن نسيت عبارة المرور فهذا الرمز يفتح حسابك، ويفتحه لكل من يملكه: اطبعه أو اكتبه واحفظه حيث تحفظ جواز سفرك.',
-  'public.sheet.number': 'رقم حسابك. لا حاجة إلى نسخه باليد: تستطيع مؤسستك إيجاده.',
+  'public.sheet.number': 'رقم حسابك. لا حاجة إلى نسخه: تستطيع مؤسستك إيجاده.',
   'public.sheet.warning': 'لا يستطيع أحد أن يعطيك هذا الرمز ثانية دون حسابك.',
   'public.sheet.sure': 'قبل أن تتابع',
   'public.sheet.kept': 'طبعت الرمز أو كتبته',
@@ -76,14 +76,14 @@ export const pageWords: Translation<typeof en> = {
   'public.recover.code.label': 'رمز الاستعادة',
   'public.recover.code.hint': '14 مجموعة من 4 أحرف. لا تهم الواصلات والمسافات والأحرف الصغيرة.',
   'public.recover.code.missing': 'أدخل رمز الاستعادة',
-  'public.recover.number': 'رقم حسابك',
+  'public.recover.number': 'رابط من مؤسستك',
   'public.recover.number.hint':
-    'لازم فقط بعد استعادة عن طريق المؤسسة: 64 حرفا ورقما، على الورقة نفسها مع الرمز.',
-  'public.recover.number.wrong': 'الرقم من 64 خانة: 0 إلى 9 و a إلى f',
+    'فقط إن قال المكتب إن الاستعادة اكتملت: الصق الرابط الذي أعطاك إياه. ويصلح رقم حسابك أيضا.',
+  'public.recover.number.wrong': 'الصق رابط مؤسستك كاملا',
   'public.recover.action': 'افتح حسابي',
   'public.recover.unknown': 'الرمز صحيح لكن الحساب لا يُفتح به',
   'public.recover.unknown.text':
-    'إن استُبدلت مفاتيحك عن طريق المؤسسة فأدخل رقم حسابك أيضا، وانتظر حتى تكتمل الاستعادة.',
+    'إن كانت مؤسستك تنقل حسابك إلى مفاتيح جديدة فانتظر حتى يكتمل ذلك، ثم استخدم الرمز الجديد.',
   'public.recover.closed.text': 'هذا الحساب مغلق. اسأل مكتب مؤسستك.',
   'public.recover.inside': 'لقد دخلت',
   'public.recover.inside.lead': 'اختر الآن عبارة مرور جديدة كي لا تحتاج إلى الورقة في المرة القادمة.',
@@ -91,13 +91,15 @@ export const pageWords: Translation<typeof en> = {
   'public.recover.clinic': 'فقدت كل شيء',
   'public.recover.clinic.about': 'تعطي مؤسستك حسابك لمفاتيح جديدة. يستغرق ذلك سبعة أيام.',
   'public.recover.clinic.lead': 'تُصنع هنا مفاتيح جديدة، وتضعها مؤسستك مكان المفقودة.',
+  'public.recover.clinic.link':
+    'اتصل بمكتب مؤسستك أو زره. يجدونك باسمك ويعطونك رابطا أو رمزا تمسحه فيقودك إلى هنا.',
   'public.recover.clinic.one': 'اصنع مفاتيح جديدة أدناه واحتفظ برمز استعادتها.',
   'public.recover.clinic.two': 'أحضر الملف وجواز سفرك إلى مكتب مؤسستك.',
   'public.recover.clinic.three':
     'يبدأ مسؤول الاستعادة. خلال سبعة أيام يستطيع أي شخص ما زال يملك مفاتيحك القديمة إيقافها.',
-  'public.recover.clinic.four': 'ينهيها مسؤول ثان. عندئذ يفتح حسابك رمز الاستعادة الجديد مع رقم الحساب.',
-  'public.recover.clinic.number':
-    'على ورقة الاستعادة: 64 حرفا ورقما. إن لم تكن لديك فاتصل بالمكتب، فهو يستطيع إيجاده.',
+  'public.recover.clinic.four': 'يتمها مسؤول ثان. بعدها يفتح رمز الاستعادة الجديد حسابك.',
+  'public.recover.clinic.number': 'افتح الرابط أو الصقه هنا. ويصلح رقم حسابك أيضا.',
+  'public.recover.clinic.linked': 'جئت برابط مؤسستك: حسابك معروف.',
   'public.recover.clinic.action': 'اصنع مفاتيح جديدة',
   'public.recover.clinic.file': 'للمكتب',
   'public.recover.clinic.file.text':

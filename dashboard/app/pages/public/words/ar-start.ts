@@ -3,7 +3,7 @@ import type { words as en } from './en-start.ts';
 
 export const words: Translation<typeof en> = {
   'public.start.title': 'سجلات صحية تبقى لك',
-  'public.start.lead': 'تُختم السجلات في متصفحك وتحفظها عدة مؤسسات معا. لا تستطيع أي منها قراءتها.',
+  'public.start.lead': 'تُقفل السجلات في متصفحك وتحفظها عدة مؤسسات معا. لا تستطيع أي منها قراءتها.',
   'public.start.network': 'شاهد الشبكة وهي تعمل',
   'public.start.inside': 'مسجّل الدخول باسم {name}',
   'public.start.go': 'اذهب إلى صفحاتك',
@@ -33,7 +33,7 @@ export const words: Translation<typeof en> = {
   'public.closed.refused.title': 'رُفض طلبك',
   'public.closed.refused': 'اسأل مكتب هذه المؤسسة عن السبب. لا يُحفظ لك شيء.',
   'public.closed.suspended.title': 'هذا الحساب موقوف',
-  'public.closed.suspended': 'أغلقه مسؤول حاليا. سجلاتك آمنة ومختومة. اسأل مكتب مؤسستك.',
+  'public.closed.suspended': 'أغلقه مسؤول حاليا. سجلاتك آمنة. اسأل مكتب مؤسستك.',
   'public.closed.revoked.title': 'انتهى هذا الحساب',
   'public.closed.revoked': 'لا يمكن فتحه مجددا. اسأل مكتب مؤسستك.',
   'public.closed.unknown.title': 'لا تعرف الشبكة هذا الحساب',

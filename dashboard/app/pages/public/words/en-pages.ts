@@ -67,8 +67,7 @@ export const pageWords = {
   'public.sheet.title': 'Recovery code',
   'public.sheet.text':
     'If you forget your passphrase, this code opens your account. It does so for anybody who has it: print it or write it down, and keep it where you keep your passport.',
-  'public.sheet.number':
-    'Number of your account. You need not copy it by hand: your institution can find it.',
+  'public.sheet.number': 'Number of your account. You need not copy it: your institution can find it.',
   'public.sheet.warning': 'Nobody can give you this code again without your account.',
   'public.sheet.sure': 'Before you go on',
   'public.sheet.kept': 'I have printed the code or written it down',
@@ -81,14 +80,14 @@ export const pageWords = {
   'public.recover.code.label': 'Recovery code',
   'public.recover.code.hint': '14 groups of 4. Hyphens, spaces and small letters do not matter.',
   'public.recover.code.missing': 'Enter your recovery code',
-  'public.recover.number': 'Number of your account',
+  'public.recover.number': 'Link from your institution',
   'public.recover.number.hint':
-    'Only needed after a recovery through the institution: 64 letters and digits, on the same sheet as the code.',
-  'public.recover.number.wrong': 'The number has 64 characters: 0 to 9 and a to f',
+    'Only if the office says that the recovery is finished: paste the link that it gave you. The number of your account works too.',
+  'public.recover.number.wrong': 'Paste the whole link from your institution',
   'public.recover.action': 'Open my account',
   'public.recover.unknown': 'The code is right, but the account does not open with it',
   'public.recover.unknown.text':
-    'If your keys were replaced through the institution, enter the number of your account too, and wait until the recovery is finished.',
+    'If your institution is giving your account to new keys, wait until that is finished. Then use the new code.',
   'public.recover.closed.text': 'This account is closed. Ask the office of your institution.',
   'public.recover.inside': 'You are in',
   'public.recover.inside.lead': 'Choose a new passphrase now, so that you do not need the paper next time.',
@@ -97,14 +96,16 @@ export const pageWords = {
   'public.recover.clinic.about': 'Your institution gives your account to new keys. It takes seven days.',
   'public.recover.clinic.lead':
     'New keys are made here, and your institution puts them in the place of the lost ones.',
+  'public.recover.clinic.link':
+    'Call or visit the office of your institution. They find you by name, and give you a link or a code to scan that leads here.',
   'public.recover.clinic.one': 'Make new keys below, and keep their recovery code.',
   'public.recover.clinic.two': 'Bring the file and your passport to the office of your institution.',
   'public.recover.clinic.three':
     'An administrator starts the recovery. For seven days anybody who still has your old keys can stop it.',
   'public.recover.clinic.four':
-    'A second administrator finishes it. Then your new recovery code, with the number of your account, opens it.',
-  'public.recover.clinic.number':
-    'On your recovery sheet: 64 letters and digits. If you do not have it, call the office, which can find it.',
+    'A second administrator finishes it. Then your new recovery code opens your account.',
+  'public.recover.clinic.number': 'Open the link, or paste it here. The number of your account works too.',
+  'public.recover.clinic.linked': 'You came by the link of your institution: your account is known.',
   'public.recover.clinic.action': 'Make new keys',
   'public.recover.clinic.file': 'For the office',
   'public.recover.clinic.file.text':

@@ -2,7 +2,7 @@
 export const words = {
   'public.start.title': 'Health records that stay yours',
   'public.start.lead':
-    'Records are sealed in your browser and kept by several institutions together. None of them can read them.',
+    'Records are locked in your browser and kept by several institutions together. None of them can read them.',
   'public.start.network': 'See the network at work',
   'public.start.inside': 'Signed in as {name}',
   'public.start.go': 'Go to your pages',
@@ -33,7 +33,7 @@ export const words = {
   'public.closed.refused': 'Ask the office of this institution for the reason. Nothing of yours is stored.',
   'public.closed.suspended.title': 'This account is suspended',
   'public.closed.suspended':
-    'An administrator has closed it for now. Your records are safe and sealed. Ask the office of your institution.',
+    'An administrator has closed it for now. Your records are safe. Ask the office of your institution.',
   'public.closed.revoked.title': 'This account has ended',
   'public.closed.revoked': 'It can not be opened again. Ask the office of your institution.',
   'public.closed.unknown.title': 'The network does not know this account',

@@ -1,5 +1,5 @@
 import type { Translation } from '../../../words/words.ts';
-import type { recordWords as en } from './en-record.ts';
+import type { recordWords as en } from './en.ts';
 
 /** Kept in the order of en-record.ts; the compiler says which key is missing. */
 export const recordWords: Translation<typeof en> = {
@@ -96,7 +96,7 @@ export const recordWords: Translation<typeof en> = {
     two: 'شك الجهاز نفسه في اثنتين منها.',
     other: 'شك الجهاز نفسه في {count} منها.',
   },
-  'patient.series.usual': 'الشريط هو المجال المعتاد لبالغ في راحة. ليس حكما عليك.',
+  'patient.series.usual': 'الشريط الأخضر هو المجال المعتاد لبالغ في حالة راحة. وهو ليس تشخيصا.',
   'patient.series.laboratory': 'الشريط هو المجال المعتاد الذي ذكره المختبر مع أحدث نتيجة.',
   'patient.results.title': 'أحدث نتيجة لكل فحص',
   'patient.results.test': 'الفحص',
@@ -152,7 +152,7 @@ export const recordWords: Translation<typeof en> = {
   'patient.upload.discarding': 'محو ما خُزّن منه',
   'patient.upload.discarded': 'تم التخلي عنه، ومُحي ما خُزّن منه.',
   'error.file-changed.message': 'الملف ليس الملف الذي بدأ به الرفع: تغيّر أو اختير غيره.',
-  'error.file-changed.safe': 'ما خُزّن من الأول مختوم ويبقى كما هو.',
+  'error.file-changed.safe': 'ما خُزّن من الأول مقفل ويبقى كما هو.',
   'error.file-changed.action': 'اختر الملف الأول مجددا، أو ابدأ رفعا جديدا بهذا الملف.',
   'patient.file.title': 'ملف',
   'patient.file.note': 'يُحفظ هذا الملف على أجزاء. يُفتح كل جزء ويُفحص في هذا المتصفح قبل حفظه دون ختم.',
@@ -198,4 +198,13 @@ export const recordWords: Translation<typeof en> = {
   'patient.plot.day': 'كل يوم شريط من أدنى قيمة إلى أعلاها.',
   'patient.plot.week': 'كل أسبوع شريط من أدنى قيمة إلى أعلاها.',
   'patient.plot.whole': 'عرض المدة كلها',
+  'patient.samples': {
+    one: 'قراءة واحدة',
+    two: 'قراءتان',
+    few: '{count} قراءات',
+    other: '{count} قراءة',
+  },
+  'patient.summary.as-of': 'بتاريخ',
+  'patient.summary.later': 'ما كُتب بعد ذلك ليس فيه.',
+  'patient.summary.others': 'في الملخص أيضا',
 };

@@ -78,7 +78,7 @@ export const recordWords = {
     one: 'The device itself doubted {count} of them.',
     other: 'The device itself doubted {count} of them.',
   },
-  'patient.series.usual': 'The band is the usual range of an adult at rest. It is no judgement about you.',
+  'patient.series.usual': 'The green band is the usual range of an adult at rest. It is no diagnosis.',
   'patient.series.laboratory': 'The band is the usual range that the laboratory gave with its newest result.',
   'patient.results.title': 'The newest result of each test',
   'patient.results.test': 'Test',
@@ -139,7 +139,7 @@ export const recordWords = {
   'patient.upload.discarded': 'Discarded. What was stored of it is erased.',
   'error.file-changed.message':
     'The file is not the one that the upload was begun with: it was changed, or another one was chosen.',
-  'error.file-changed.safe': 'What is stored of the first one is sealed and stays as it is.',
+  'error.file-changed.safe': 'What is stored of the first one is locked and stays as it is.',
   'error.file-changed.action': 'Choose the first file again, or begin a new upload with this one.',
   'patient.file.title': 'File',
   'patient.file.note':
@@ -187,4 +187,8 @@ export const recordWords = {
   'patient.plot.day': 'Each day is a band from its lowest to its highest value.',
   'patient.plot.week': 'Each week is a band from its lowest to its highest value.',
   'patient.plot.whole': 'Show the whole time',
+  'patient.samples': { one: '{count} reading', other: '{count} readings' },
+  'patient.summary.as-of': 'As of',
+  'patient.summary.later': 'What was written later is not in it.',
+  'patient.summary.others': 'Also in the summary',
 };

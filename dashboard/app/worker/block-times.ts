@@ -1,0 +1,29 @@
+import { mapConcurrently } from '#node/client';
+import type { CallOptions, PhrClient } from '#node/client';
+
+/** When the block of this height was agreed, Unix milliseconds; 0 when it is out of reach now. */
+export async function timeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {
+  return await client.chain.block(height, options).then(
+    ({ header }) => header.time,
+    () => 0,
+  );
+}
+
+/** A block keeps its time, and a list is read again whenever something is new. */
+const known = new WeakMap<PhrClient, Map<number, number>>();
+
+/** The state says in which block something happened, and people ask on which day: as `timeAt`, for the lines of a list. */
+export async function timesAt(
+  client: PhrClient,
+  heights: readonly number[],
+  options: CallOptions,
+): Promise<(height: number) => number> {
+  const times = known.get(client) ?? new Map<number, number>();
+  known.set(client, times);
+  const missing = [...new Set(heights)].filter((height) => !times.has(height));
+  await mapConcurrently(missing, async (height) => {
+    const timeMs = await timeAt(client, height, options);
+    if (timeMs > 0) times.set(height, timeMs);
+  });
+  return (height) => times.get(height) ?? 0;
+}
