@@ -180,7 +180,7 @@ describe('an account', () => {
   it('is given to new keys by the institution when everything is lost, and the owner of the old ones can stop it', async () => {
     const { page, context } = await world.window();
     await page.goto('/recover/clinic');
-    await page.getByLabel(say('account.number')).fill(person);
+    await page.getByLabel(say('public.recover.number')).fill(person);
     await page.getByRole('button', { name: say('public.recover.clinic.action') }).click();
     const saving = page.waitForEvent('download');
     await page.getByRole('button', { name: say('public.recover.clinic.save') }).click();

@@ -141,7 +141,7 @@ describe('a hostile text', () => {
     const shared = `/doctor/shared/${Buffer.from(grant!.id).toString('hex')}`;
     expect(await visitAll(bob, [...pathsOf('doctor', {}), shared])).toEqual([]);
     await bob.page.getByRole('button', { name: say('doctor.granted.search') }).click();
-    await bob.page.getByRole('button', { name: /^Open (it|\d+ of them)$/ }).click();
+    await bob.page.getByRole('button', { name: /^Open (it|\d+ records)$/ }).click();
     await bob.page.getByText(/records? (was|were) opened/).waitFor();
     expect(await bob.faults()).toEqual([]);
     await bob.page.context().close();

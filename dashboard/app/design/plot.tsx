@@ -1,3 +1,4 @@
+import './plot.css';
 import type { ComponentType } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { numberText } from '../words/dates.ts';

@@ -15,7 +15,8 @@ import { PendingLines } from './pending-lines.tsx';
 import { RecoveryWarning } from './recovery-warning.tsx';
 import { watchPrinting } from './print-report.ts';
 
-const COUNT_AFTER_MS = 10_000;
+/** The home pages begin sooner by themselves. */
+const COUNT_AFTER_MS = 30_000;
 
 /** The node says that the session is over: blurred at once, and the worker wipes the keys. */
 function endSession(isClosed: boolean): void {
