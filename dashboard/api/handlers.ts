@@ -11,8 +11,10 @@ import {
 } from '#crypto';
 import type { Backend } from '#crypto';
 import { accountHandlers } from '../accounts/handlers.ts';
+import { adviceHandlers } from '../accounts/advice-handlers.ts';
 import { agentWords } from '../accounts/agent.ts';
 import type { AccountHandlerParts } from '../accounts/handlers.ts';
+import { recoveredHandler } from '../accounts/recovered-handler.ts';
 import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#node/client';
 import type { NodeStatus } from '#node/client';
 import { ServiceError } from '#node/services';
@@ -50,6 +52,8 @@ export function createHandlers(parts: HandlerParts): Handlers {
     ...recordHandlers(parts),
     ...identityHandlers(parts),
     ...accountHandlers(parts),
+    ...adviceHandlers(parts.services),
+    ...recoveredHandler(parts.services),
     ...mailHandlers(parts.mailing),
   };
 }

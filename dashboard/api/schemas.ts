@@ -1,6 +1,10 @@
 import {
   API_PREFIX,
   ROUTES,
+  adviceNotesSchema,
+  adviceReadRequestSchema,
+  adviceRequestSchema,
+  adviceThreadsSchema,
   backupsSchema,
   certifiedHeadSchema,
   challengeRequestSchema,
@@ -28,6 +32,8 @@ import {
   receiptsRequestSchema,
   storeReadRequestSchema,
   receiptsSchema,
+  recoveredRequestSchema,
+  recoveredSchema,
   refusalsSchema,
   releasesRequestSchema,
   sessionRequestSchema,
@@ -82,6 +88,9 @@ export const REQUEST_SCHEMAS = {
   viewRequestSchema,
   mailRequestSchema,
   mailCodeSchema,
+  adviceRequestSchema,
+  adviceReadRequestSchema,
+  recoveredRequestSchema,
 } as const;
 
 /** The same for answers. */
@@ -115,6 +124,9 @@ export const RESPONSE_SCHEMAS = {
   hardeningSchema,
   mailSchema,
   mailAskedSchema,
+  adviceThreadsSchema,
+  adviceNotesSchema,
+  recoveredSchema,
 } as const;
 
 export type Route = (typeof ROUTES)[number];

@@ -33,6 +33,7 @@ import { collectHardenings } from './hardening.ts';
 import { collectIdentities } from './identity.ts';
 import type { IdentityOracle } from './identity-oracle.ts';
 import { Looks } from './looks.ts';
+import { RecoveredAccounts } from './recovered-accounts.ts';
 import { ServiceError } from './services.ts';
 import type {
   Account,
@@ -64,6 +65,7 @@ export interface NodeServicesInit extends Omit<ConversionsInit, 'request' | 'sta
   unfinished: Pick<UnfinishedBlocks, 'stage'>;
   disk: Pick<DiskSpace, 'require'>;
   network: Network;
+  advice: NodeServices['advice'];
   ownBoxes: NodeServices['ownBoxes'];
   safekeeping: { keep(shelf: Shelf): { changed(): void; end(): void } };
   status(): NodeStatus;
@@ -84,6 +86,8 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
   const get = (key: Uint8Array): Uint8Array | undefined => readsOf(application.state)(key);
   const looks = new Looks(init);
   application.onCommit(({ events }) => looks.committed(events));
+  const recovered = new RecoveredAccounts(store, get);
+  application.onCommit(({ events }) => recovered.committed(events));
   const tagIndex = new TagIndex({ recordLog: init.recordLog, state: () => application.state });
   const holders: ConversionsInit = {
     ...init,
@@ -123,6 +127,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       return concernsIn(found.block, { nodeId: init.nodeId, get, decode: application.decode });
     },
     account: (id) => accountOf(get, id),
+    recoveredAccount: (keys) => recovered.find(keys),
     ...storeCalls(init),
     receipts: async (args, { signal }) => {
       try {
@@ -136,6 +141,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       if (role !== 'administrator' || !equalBytes(home, init.nodeId)) throw new ServiceError('forbidden');
       return init.backups();
     },
+    advice: init.advice,
     ownBoxes: init.ownBoxes,
     safekeep: (shelf) => init.safekeeping.keep(shelf),
     identityKey: () => init.identityKey,

@@ -1,22 +1,13 @@
 import './parts.css';
-import { useState } from 'preact/hooks';
-import {
-  Agreed,
-  Button,
-  Data,
-  Dialog,
-  Empty,
-  Failure,
-  Panel,
-  Summary,
-  Tag,
-  Time,
-} from '../../design/index.ts';
+import { Agreed, Button, Data, Empty, Panel, Summary, Tag, Time } from '../../design/index.ts';
 import type { SummaryRow, Tone } from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { PersonName } from './person-name.tsx';
+import { useQuestion } from '../../state/use-question.ts';
+import { Question } from './question.tsx';
+import { dateText } from '../../words/dates.ts';
+import { When } from './when.tsx';
 
 type Line = OutputOf<'administrator.emergencies'>['lines'][number];
 type Act = 'countersign' | 'end' | 'justified' | 'not-justified';
@@ -35,9 +26,7 @@ export function EmergencyList(props: {
   onDone: () => void;
 }) {
   const { lines, onDone } = props;
-  const [asked, setAsked] = useState<{ line: Line; act: Act }>();
-  const [height, setHeight] = useState<number>();
-  const act = useAction(props.action);
+  const { asked, ask, height, ...answer } = useQuestion<{ line: Line; act: Act }>(onDone);
   if (lines.length === 0) {
     return (
       <Empty title={t('administrator.emergencies.empty')}>
@@ -45,41 +34,28 @@ export function EmergencyList(props: {
       </Empty>
     );
   }
-  const run = ({ line, act: what }: { line: Line; act: Act }): void => {
-    void act.run({ id: line.id, act: what }).then((done) => {
-      if (done === undefined) return;
-      setAsked(undefined);
-      setHeight(done.height);
-      onDone();
-    });
-  };
   return (
     <>
       <Agreed height={height} />
       <div class="stack">
         {lines.map((line) => (
-          <One key={line.id} line={line} onAsk={(what) => setAsked({ line, act: what })} />
+          <One key={line.id} line={line} onAsk={(what) => ask({ line, act: what })} />
         ))}
       </div>
       {asked === undefined ? null : (
-        <Dialog
-          isOpen
+        <Question
           title={t(`administrator.emergency.${asked.act}.title`)}
-          onClose={() => setAsked(undefined)}
-          closeLabel={t('design.cancel')}
+          call={props.action}
+          input={{ id: asked.line.id, act: asked.act }}
+          action={t(`administrator.emergency.${asked.act}`)}
+          kind={asked.act === 'end' || asked.act === 'not-justified' ? 'danger' : 'primary'}
+          {...answer}
         >
+          <p>
+            <Parties line={asked.line} />
+          </p>
           <p>{t(`administrator.emergency.${asked.act}.text`)}</p>
-          {act.error === undefined ? null : <Failure error={act.error} />}
-          <div class="actions">
-            <Button
-              kind={asked.act === 'end' || asked.act === 'not-justified' ? 'danger' : 'primary'}
-              isBusy={act.isRunning}
-              onClick={() => run(asked)}
-            >
-              {t(`administrator.emergency.${asked.act}`)}
-            </Button>
-          </div>
-        </Dialog>
+        </Question>
       )}
     </>
   );
@@ -92,9 +68,7 @@ function One({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
     <Panel>
       <div class="panel-head">
         <h2>
-          <PersonName name={line.doctorName} id={line.doctor} /> <span class="arrow" aria-hidden="true" />
-          <span class="hidden">{t('administrator.emergency.for')}</span>{' '}
-          <PersonName name={line.patientName} id={line.patient} />
+          <Parties line={line} />
         </h2>
         <Tag tone={PHASES[known]}>{t(`administrator.emergency.phase.${known}`)}</Tag>
       </div>
@@ -102,6 +76,24 @@ function One({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
       <Acts may={may} onAsk={onAsk} />
     </Panel>
   );
+}
+
+/** A patient of another institution has no name here but that which the doctor gave. */
+function Parties({ line }: { line: Line }) {
+  return (
+    <>
+      <PersonName name={line.doctorName} id={line.doctor} /> <span class="arrow" aria-hidden="true" />
+      <span class="hidden">{t('administrator.emergency.for')}</span>{' '}
+      <PersonName name={line.patientName || (line.about?.name ?? '')} id={line.patient} />
+    </>
+  );
+}
+
+function aboutRows({ about }: Line): SummaryRow[] {
+  if (about === null) return [];
+  const bornMs = Date.parse(about.born);
+  const born = Number.isNaN(bornMs) ? '' : `${t('design.comma')}${dateText(bornMs, 'UTC')}`;
+  return [{ label: t('administrator.emergency.about'), value: <Data>{`${about.name}${born}`}</Data> }];
 }
 
 function Acts({ may, onAsk }: { may: Line['may']; onAsk: (act: Act) => void }) {
@@ -132,6 +124,7 @@ function rowsOf(line: Line): SummaryRow[] {
   const reason = REASONS.find((each) => each === line.reason);
   const isJudged = line.verdict !== null;
   return [
+    ...aboutRows(line),
     {
       label: t('administrator.emergency.reason'),
       value: reason === undefined ? line.reason : t(`administrator.emergency.reason.${reason}`),
@@ -142,11 +135,7 @@ function rowsOf(line: Line): SummaryRow[] {
     },
     {
       label: t('administrator.emergency.requested'),
-      value: (
-        <>
-          <Time atMs={line.requestedAtMs} /> · {t('administrator.in-block', { height: line.requestedHeight })}
-        </>
-      ),
+      value: <Time atMs={line.requestedAtMs} />,
     },
     {
       label: t('administrator.emergency.homes'),
@@ -173,12 +162,12 @@ function rowsOf(line: Line): SummaryRow[] {
           <Time atMs={line.expiresAtMs} />
         ),
     },
-    ...(line.endedHeight === null
+    ...(line.endedAtMs === null
       ? []
       : [
           {
             label: t('administrator.emergency.ended'),
-            value: t('administrator.in-block', { height: line.endedHeight }),
+            value: <When atMs={line.endedAtMs} />,
           },
         ]),
     {

@@ -4,8 +4,9 @@ import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AccessLine } from '../../worker/patient/audit.ts';
 import { t } from '../../words/translate.ts';
-import { actorText, actText, whoText } from '../parts/acts.ts';
+import { actorText, actText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
+import { personText } from '../parts/names.ts';
 
 interface LineView {
   line: AccessLine;
@@ -36,24 +37,31 @@ function Line({ line, signers, blockHash }: LineView) {
             { label: t('patient.line.who'), value: <Data>{actorText(line)}</Data> },
             ...(line.subject === ''
               ? []
-              : [{ label: t('patient.line.whom'), value: whoText(line.subjectName, line.subject, false) }]),
+              : [{ label: t('patient.line.whom'), value: personText(line.subjectName, line.subject) }]),
             { label: t('patient.line.when'), value: <Time atMs={line.timeMs} withSeconds /> },
             { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${line.certainty}`) },
             ...(line.records.length === 0
               ? []
               : [{ label: t('patient.line.records'), value: <Records ids={line.records} /> }]),
-            {
-              label: t('patient.line.block'),
-              value: (
-                <>
-                  <Data>{line.height}</Data> <Data isCode>{blockHash}</Data>
-                </>
-              ),
-            },
-            { label: t('patient.line.transaction'), value: <Data isCode>{line.transaction}</Data> },
-            { label: t('patient.line.signed'), value: <Data>{signers.join(', ')}</Data> },
           ]}
         />
+        <details>
+          <summary>{t('patient.line.proof')}</summary>
+          <Summary
+            rows={[
+              {
+                label: t('patient.line.block'),
+                value: (
+                  <>
+                    <Data>{line.height}</Data> <Data isCode>{blockHash}</Data>
+                  </>
+                ),
+              },
+              { label: t('patient.line.transaction'), value: <Data isCode>{line.transaction}</Data> },
+              { label: t('patient.line.signed'), value: <Data>{signers.join(', ')}</Data> },
+            ]}
+          />
+        </details>
       </Panel>
       {line.isOwn ? null : (
         <Notice title={t('patient.line.unknown')}>
@@ -68,11 +76,9 @@ function Line({ line, signers, blockHash }: LineView) {
 function Records({ ids }: { ids: readonly string[] }) {
   return (
     <ul class="lines">
-      {ids.slice(0, RECORDS_SHOWN_MAX).map((id) => (
+      {ids.slice(0, RECORDS_SHOWN_MAX).map((id, i) => (
         <li key={id}>
-          <a href={`/patient/records/${id}`}>
-            <Data isCode>{id.slice(0, 16)}</Data>
-          </a>
+          <a href={`/patient/records/${id}`}>{t('patient.line.record', { number: i + 1 })}</a>
         </li>
       ))}
     </ul>

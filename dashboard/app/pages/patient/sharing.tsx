@@ -1,42 +1,27 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
-import {
-  Button,
-  Dialog,
-  Empty,
-  Failure,
-  Link,
-  Agreed,
-  Page as Frame,
-  Panel,
-  Progress,
-  Summary,
-  Tag,
-} from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Button, Empty, Link, Agreed, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { GrantLine } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../words/dates.ts';
 import { categoryNames, purposeName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
-import { whoText } from '../parts/acts.ts';
 import { Ready } from '../parts/ready.tsx';
 import { periodText } from '../parts/share-period.ts';
+import { useQuestion } from '../../state/use-question.ts';
+import { TakeBack } from '../parts/take-back.tsx';
+import { personText } from '../parts/names.ts';
+import { Answers, useUnread } from '../contact/advice.tsx';
+import type { Unread } from '../contact/advice.tsx';
 
 export function Page() {
   const state = useCall('patient.grants', undefined);
-  const [asked, setAsked] = useState<GrantLine>();
-  const [height, setHeight] = useState<number>();
+  const unread = useUnread();
+  const { asked, ask, height, ...answer } = useQuestion<GrantLine>(state.reload);
   const actions = (
     <Link to="/patient/sharing/new" kind="primary">
       {t('patient.sharing.new')}
     </Link>
   );
-  const done = (at: number): void => {
-    setAsked(undefined);
-    setHeight(at);
-    state.reload();
-  };
   return (
     <Frame title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
       <Agreed height={height} what={t('patient.sharing.revoked')} />
@@ -46,17 +31,26 @@ export function Page() {
             <Group
               title={t('patient.sharing.running')}
               grants={grants.filter(({ state: is }) => is === 'running')}
-              onRevoke={setAsked}
+              unread={unread}
+              onRevoke={ask}
               isFirst
             />
             <Group
               title={t('patient.sharing.former')}
               grants={grants.filter(({ state: is }) => is !== 'running')}
+              unread={unread}
             />
           </>
         )}
       </Ready>
-      <Revoke grant={asked} onClose={() => setAsked(undefined)} onDone={done} />
+      {asked === undefined ? null : (
+        <TakeBack
+          name={personText(asked.delegateName, asked.delegate)}
+          call="patient.revoke"
+          input={{ grant: asked.id }}
+          {...answer}
+        />
+      )}
     </Frame>
   );
 }
@@ -64,6 +58,7 @@ export function Page() {
 function Group(props: {
   title: string;
   grants: readonly GrantLine[];
+  unread: Unread;
   onRevoke?: (grant: GrantLine) => void;
   isFirst?: boolean;
 }) {
@@ -78,7 +73,7 @@ function Group(props: {
     <section class="stack" aria-label={props.title}>
       <h2>{props.title}</h2>
       {props.grants.map((grant) => (
-        <GrantPanel key={grant.id} grant={grant} onRevoke={props.onRevoke} />
+        <GrantPanel key={grant.id} grant={grant} unread={props.unread[grant.id]} onRevoke={props.onRevoke} />
       ))}
     </section>
   );
@@ -86,12 +81,14 @@ function Group(props: {
 
 function GrantPanel({
   grant,
+  unread,
   onRevoke,
 }: {
   grant: GrantLine;
+  unread: number | undefined;
   onRevoke: ((grant: GrantLine) => void) | undefined;
 }) {
-  const name = whoText(grant.delegateName, grant.delegate, false);
+  const name = personText(grant.delegateName, grant.delegate);
   const role = ROLES.find((each) => each === grant.delegateRole);
   const what =
     grant.categories.length === 0 ? t('patient.sharing.what.unknown') : categoryNames(grant.categories);
@@ -102,7 +99,7 @@ function GrantPanel({
         <span>{t('patient.sharing.since', { date: dateText(grant.createdMs) })}</span>
         <span>{t('patient.sharing.until', { date: dateText(grant.expiresAtMs) })}</span>
         {grant.isOwn ? null : (
-          <span>{t('patient.sharing.by', { name: whoText(grant.issuerName, grant.issuer, false) })}</span>
+          <span>{t('patient.sharing.by', { name: personText(grant.issuerName, grant.issuer) })}</span>
         )}
         {grant.state === 'over' ? <Tag>{t('patient.sharing.state.over')}</Tag> : null}
         {grant.state === 'revoked' ? <Tag tone="halt">{t('patient.sharing.state.revoked')}</Tag> : null}
@@ -127,41 +124,9 @@ function GrantPanel({
           {t('patient.sharing.revoke')}
         </Button>
       )}
+      <Answers grant={grant.id} name={name} isRunning={grant.state === 'running'} unread={unread} />
     </Panel>
   );
 }
 
 const ROLES = ['doctor', 'researcher'] as const;
-
-function Revoke(props: {
-  grant: GrantLine | undefined;
-  onClose: () => void;
-  onDone: (height: number) => void;
-}) {
-  const { grant } = props;
-  const revoke = useAction('patient.revoke');
-  const act = async (): Promise<void> => {
-    if (grant === undefined) return;
-    const done = await revoke.run({ grant: grant.id });
-    if (done !== undefined) props.onDone(done.height);
-  };
-  const name = grant === undefined ? '' : whoText(grant.delegateName, grant.delegate, false);
-  return (
-    <Dialog
-      title={t('patient.sharing.revoke.title', { name })}
-      isOpen={grant !== undefined}
-      onClose={props.onClose}
-      closeLabel={t('design.cancel')}
-    >
-      <p>{t('patient.sharing.revoke.does')}</p>
-      <p>
-        <strong>{t('patient.sharing.revoke.not')}</strong>
-      </p>
-      {revoke.error === undefined ? null : <Failure error={revoke.error} />}
-      {revoke.isRunning ? <Progress step={revoke.step} label={t('design.commit.waiting')} /> : null}
-      <Button kind="danger" isBusy={revoke.isRunning} onClick={() => void act()}>
-        {t('patient.sharing.revoke')}
-      </Button>
-    </Dialog>
-  );
-}

@@ -9,6 +9,8 @@ import { everyInstitution } from '../institutions.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { applicantLine, appliedAtMs, peopleAt, personLine } from './lines.ts';
 import type { Applicant, PersonLine } from './lines.ts';
+import { optionsOf } from '../call-options.ts';
+import { timesAt } from '../block-times.ts';
 
 export interface Decided {
   height: number;
@@ -23,8 +25,9 @@ export interface CareLine {
   doctor: string;
   doctorName: string;
   state: string;
-  createdHeight: number;
-  changedHeight: number;
+  /** 0 when it is out of reach. */
+  createdMs: number;
+  changedMs: number;
 }
 
 /** Something that was decided about people. */
@@ -47,8 +50,6 @@ export interface PersonDetail extends Applicant {
   history: PastDecision[];
   recovery: { status: string; finishFromMs: number; fingerprint: string; isStartedByMe: boolean } | null;
 }
-
-const optionsOf = ({ signal, progress }: WorkerContext): CallOptions => ({ signal, onProgress: progress });
 
 /** The institution of whoever is signed in. */
 export async function homeOf(
@@ -150,16 +151,18 @@ async function careOf(
     assignments.flatMap(({ patient, doctor }) => [toHex(patient), toHex(doctor)]),
     options,
   );
-  const lines = assignments.map(({ patient, doctor, status, createdHeight, changedHeight }) => ({
+  const heights = assignments.flatMap(({ createdHeight, changedHeight }) => [createdHeight, changedHeight]);
+  const timeOf = await timesAt(client, heights, options);
+  const newest = assignments.toSorted((a, b) => b.changedHeight - a.changedHeight);
+  return newest.map(({ patient, doctor, status, createdHeight, changedHeight }) => ({
     patient: toHex(patient),
     patientName: names.get(toHex(patient)) ?? '',
     doctor: toHex(doctor),
     doctorName: names.get(toHex(doctor)) ?? '',
     state: status,
-    createdHeight,
-    changedHeight,
+    createdMs: timeOf(createdHeight),
+    changedMs: timeOf(changedHeight),
   }));
-  return lines.toSorted((a, b) => b.changedHeight - a.changedHeight);
 }
 
 export type Decision = 'approve' | 'refuse' | 'suspend' | 'reinstate';

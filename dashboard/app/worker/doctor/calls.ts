@@ -1,13 +1,12 @@
 import { fromHex } from '#crypto';
-import type { EmergencyReason } from '#consensus/ledger';
 import type { WorkerContext } from '../context.ts';
 import type { EmergencyLines } from '../emergencies.ts';
-import type { Recipient } from '../patient/sharing.ts';
+import type { Recipient } from '../record/recipients.ts';
 import type { Written } from '../record/writing.ts';
 import type { BannerView } from '../record/holding.ts';
 import type { PatientView } from './chart.ts';
 import type { DelegateInput, Delegation } from './delegations.ts';
-import type { EmergencyOpened, EmergencyPlace } from './emergency.ts';
+import type { EmergencyInput, EmergencyOpened, EmergencyPlace } from './emergency.ts';
 import type { DoctorHome } from './home.ts';
 import type { NoteInput } from './notes.ts';
 import type { FoundPatients, KnownPatient } from './known.ts';
@@ -80,7 +79,7 @@ export const doctorCalls = {
   },
 
   'doctor.recipients': async (context: WorkerContext, _input: void): Promise<Recipient[]> =>
-    (await import('../patient/sharing.ts')).recipients(context),
+    (await import('../record/recipients.ts')).recipients(context),
 
   'doctor.delegations': async (context: WorkerContext, _input: void): Promise<Delegation[]> =>
     (await import('./delegations.ts')).delegations(context),
@@ -131,7 +130,7 @@ export const doctorCalls = {
 
   'doctor.request-emergency': async (
     context: WorkerContext,
-    input: { patient: string; reason: EmergencyReason; text: string; hours: number },
+    input: EmergencyInput,
   ): Promise<Done & { id: string }> => (await import('./emergency.ts')).requestEmergency(context, input),
 
   'doctor.open-emergency': async (context: WorkerContext, input: { id: string }): Promise<EmergencyOpened> =>

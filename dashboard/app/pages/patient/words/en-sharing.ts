@@ -35,6 +35,8 @@ export const sharingWords = {
   'patient.line.records': 'Records',
   'patient.line.sure': 'How sure this is',
   'patient.line.block': 'Block',
+  'patient.line.record': 'Open record {number}',
+  'patient.line.proof': 'Details: the proof',
   'patient.line.transaction': 'Transaction',
   'patient.line.signed': 'Signed by',
   'patient.line.unknown': 'I don’t recognise this',
@@ -90,7 +92,7 @@ export const sharingWords = {
   'patient.share.until.wrong': 'Choose a day from tomorrow on, within a year',
   'patient.share.message': 'Message',
   'patient.share.message.hint':
-    'Optional. What they should look at, and how they reach you: they can not answer here. Only they can read it.',
+    'Optional. What they should look at. Only they can read it; a doctor can answer, and you find the answer with the share.',
   'patient.share.sign': 'Sign and share',
   'patient.share.before': 'What this means',
   'patient.share.before.does':
@@ -110,7 +112,7 @@ export const sharingWords = {
   'patient.requests.none': 'Nothing waits for your answer.',
   'patient.requests.status.open': 'waiting',
   'patient.requests.status.refused': 'refused',
-  'patient.requests.status.granted': 'granted',
+  'patient.requests.status.granted': 'shared',
   'patient.requests.asked': 'asked on {date}',
   'patient.request.from': 'Who asks',
   'patient.request.when': 'When',
@@ -143,6 +145,7 @@ export const sharingWords = {
     'What this doctor has read stays read, and old records stay within reach of keys that were copied.',
   'patient.doctors.done': 'Done',
   'patient.doctors.since': 'since {date}',
+  'patient.doctors.until': 'until {date}',
   'patient.emergency.lead':
     'When you can not be asked: a doctor can open your emergency summary, with a second person who vouches. Only if you want that.',
   'patient.emergency.state': 'Your choice',
