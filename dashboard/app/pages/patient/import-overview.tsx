@@ -1,7 +1,37 @@
 import { Data, Notice, Table } from '../../design/index.ts';
 import type { ImportOverview } from '#node/records';
 import { numberText } from '../../words/dates.ts';
+import type { WordKey } from '../../words/loaders.ts';
 import { t } from '../../words/translate.ts';
+
+/** Types of FHIR as people call them; a rare one keeps its own name. */
+const TYPE_WORDS = new Map<string, WordKey>([
+  ['AllergyIntolerance', 'patient.import.kind.allergies'],
+  ['Appointment', 'patient.import.kind.appointments'],
+  ['CarePlan', 'patient.import.kind.plans'],
+  ['CareTeam', 'patient.import.kind.teams'],
+  ['Claim', 'patient.import.kind.bills'],
+  ['Condition', 'patient.import.kind.conditions'],
+  ['Device', 'patient.import.kind.devices'],
+  ['DiagnosticReport', 'patient.import.kind.reports'],
+  ['DocumentReference', 'patient.import.kind.documents'],
+  ['Encounter', 'patient.import.kind.visits'],
+  ['ExplanationOfBenefit', 'patient.import.kind.statements'],
+  ['FamilyMemberHistory', 'patient.import.kind.family'],
+  ['Goal', 'patient.import.kind.goals'],
+  ['ImagingStudy', 'patient.import.kind.images'],
+  ['Immunization', 'patient.import.kind.vaccinations'],
+  ['Medication', 'patient.import.kind.medicines'],
+  ['MedicationAdministration', 'patient.import.kind.given'],
+  ['MedicationRequest', 'patient.import.kind.prescriptions'],
+  ['MedicationStatement', 'patient.import.kind.taken'],
+  ['Observation', 'patient.import.kind.findings'],
+  ['Organization', 'patient.import.kind.institutions'],
+  ['Patient', 'patient.import.kind.person'],
+  ['Practitioner', 'patient.import.kind.staff'],
+  ['Procedure', 'patient.import.kind.procedures'],
+  ['Provenance', 'patient.import.kind.origin'],
+]);
 
 const day = (time: string | undefined): string => time?.slice(0, 10) ?? '';
 
@@ -45,7 +75,10 @@ export function FileOverview({ overview, isAsking }: { overview: ImportOverview;
               id: 'what',
               label: t('patient.import.what'),
               isHead: true,
-              cell: ({ what }) => <Data>{what}</Data>,
+              cell: ({ what, unit }) => {
+                const word = unit === undefined ? TYPE_WORDS.get(what) : undefined;
+                return word === undefined ? <Data>{what}</Data> : t(word);
+              },
             },
             { id: 'count', label: t('patient.import.count'), cell: ({ count }) => numberText(count) },
             { id: 'unit', label: t('patient.import.unit'), cell: ({ unit }) => <Data>{unit ?? ''}</Data> },
