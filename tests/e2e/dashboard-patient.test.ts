@@ -184,20 +184,6 @@ describe('adding', () => {
     ].join('\n');
     await open('/patient/add', 'Add');
     await page.getByRole('tab', { name: say('patient.add.import') }).click();
-    const allergy = {
-      resourceType: 'AllergyIntolerance',
-      id: 'a',
-      code: { text: 'Peanuts' },
-      patient: { reference: 'Patient/p' },
-    };
-    await page
-      .locator('#import')
-      .setInputFiles({
-        name: 'a.json',
-        mimeType: 'application/json',
-        buffer: Buffer.from(JSON.stringify(allergy)),
-      });
-    await page.getByRole('rowheader', { name: say('patient.import.kind.allergies') }).waitFor();
     await page
       .locator('#import')
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });

@@ -167,6 +167,16 @@ describe('several documents', () => {
   });
 });
 
+describe('a file from elsewhere', () => {
+  it('is said to hold what people call it, not types of FHIR', async () => {
+    const allergy = { resourceType: 'AllergyIntolerance', id: 'a', patient: { reference: 'Patient/p' } };
+    const buffer = Buffer.from(JSON.stringify({ ...allergy, code: { text: 'Peanuts' } }));
+    await page.getByRole('tab', { name: say('patient.add.import') }).click();
+    await page.locator('#import').setInputFiles({ name: 'a.json', mimeType: 'application/json', buffer });
+    await expect.poll(() => page.getByRole('rowheader').allInnerTexts()).toEqual(['Allergies']);
+  });
+});
+
 /** Begins an upload whose last blocks never leave, and waits until a part of it is stored. */
 async function begin(title: string, chosen: string): Promise<void> {
   let sent = 0;
