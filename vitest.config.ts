@@ -57,6 +57,9 @@ const THOROUGH = [
   'tests/unit/dashboard-app/reproducible.test.ts',
   'tests/property/crypto/fuzz.test.ts',
   'tests/property/ledger/membership.test.ts',
+  'tests/property/client/search-ways.test.ts',
+  'tests/unit/dashboard/route-table.test.ts',
+  'tests/unit/copies/copy-keeper.test.ts',
   // Puts another module in the place of one that quick tests share.
   'tests/unit/dashboard-app/kept-keyrings.test.ts',
   'tests/unit/dashboard-app/whole-life.test.ts',
