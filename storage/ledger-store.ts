@@ -281,8 +281,7 @@ class SqliteLedgerStore implements LedgerStore {
   }
 
   #entryOf({ height, block, certificate, changes }: LedgerCommit, places: PrivateRow[]): ChainEntry {
-    // Nonces see to that. To look for each on the disk would cost more with every year.
-    if (places.some(([, hash]) => this.#rows.hasLately(PLACES, hash))) throw new Error('committed twice');
+    if (places.some(([, hash]) => this.findTransaction(hash))) throw new Error('a transaction of the chain');
     const rows = Array.from(changes, ([key, value]): PrivateRow => [STATE_ROOM, key, value]);
     return { height, block, certificate, changes: encodeRows([...rows, ...places]) };
   }

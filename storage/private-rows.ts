@@ -61,11 +61,6 @@ export class PrivateRows {
     return row?.['value'] as Uint8Array | undefined;
   }
 
-  /** Whether it is among the rows that were written lately, which are in memory. */
-  hasLately(room: string, key: Uint8Array): boolean {
-    return typeof this.#fresh.get(nameOf(room, key)) === 'string';
-  }
-
   /** As `LedgerStore.range`; a negative limit is none. */
   range(room: string, prefix: Uint8Array, limit: number, from: Uint8Array): [Uint8Array, Uint8Array][] {
     const found: [Uint8Array, Uint8Array][] = [];

@@ -6,7 +6,7 @@ import type { LedgerApplication } from './ledger-application.ts';
 
 /**
  * The ledger as the driver sees it, which lets everything else have its turn while a certified block is judged. A block that a
- * node catches up with came over no gossip, so each signature in it is checked now: a full one has seconds of them.
+ * node catches up with is one of many in a row, and each signature in it is checked now: a full one has seconds of them.
  */
 export function judgingInParts(
   application: LedgerApplication,

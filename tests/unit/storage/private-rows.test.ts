@@ -158,6 +158,8 @@ it('opens what the first release wrote, whole', () => {
     Uint8Array,
   ];
   const next = { height: 2, block: aa, certificate: bb };
+  const again = { ...next, changes: [], transactions: [Uint8Array.of(0x0a)] };
+  expect(() => store.commit(again)).toThrow('the disk');
   store.commit({
     ...next,
     changes: [
