@@ -49,12 +49,15 @@ export type InstitutionName = (typeof INSTITUTIONS)[number];
 export const START_MS = 1_790_000_000_000;
 export const DAY_MS = 24 * 3_600_000;
 
+/** Proofs of possession are hedged: without chance they are as good, and the same in every run. */
+const steady = { ...backend, random: (length: number) => new Uint8Array(length) };
+
 const people = new Map<string, PersonKeys>();
 const nodes = new Map<string, NodeKeys>();
 
 /** The keys of an actor: always the same for a name. */
 export function person(name: string): PersonKeys {
-  const known = people.get(name) ?? derivePersonKeys(backend, sha256(utf8(`person ${name}`)));
+  const known = people.get(name) ?? derivePersonKeys(steady, sha256(utf8(`person ${name}`)));
   people.set(name, known);
   return known;
 }

@@ -1,0 +1,98 @@
+import { expect, test } from 'vitest';
+import { toHex } from '#crypto';
+import { MOVE_WINDOW_MS, TRANSACTION_KINDS } from '#consensus/ledger';
+import type { Bodies } from '#consensus/ledger';
+import { node, person, standardConsortium } from './consortium.ts';
+import type { Consortium } from './consortium.ts';
+import { ACTORS, bodyOf, scene } from './matrix-scene.ts';
+
+const rowOf = (what: string, chain: Consortium): string => `${what} ${toHex(chain.state.root).slice(0, 16)}`;
+
+/** What the scene has no place for. */
+function later(): string[] {
+  const chain = standardConsortium();
+  const maria = person('maria').id;
+  const steps = {
+    'person.move': () =>
+      chain.must('maria', 'person.move', { patient: maria, home: node('west').id, profile: null }),
+    'person.receive': () => {
+      chain.timeMs += MOVE_WINDOW_MS;
+      chain.must('west-admin-1', 'person.receive', { person: maria, identifiers: [maria] });
+    },
+    'recovery.unshare': () => {
+      chain.must('maria', 'recovery.share', chain.recoveryDeposit('maria', 3));
+      chain.must('maria', 'recovery.unshare', {});
+    },
+    'membership.remove': () => chain.advance(chain.exchange('fifth', 'north')),
+  };
+  return Object.entries(steps).map(([what, step]) => {
+    step();
+    return rowOf(what, chain);
+  });
+}
+
+/**
+ * The recorded chains have half of the kinds. A root has in it every key, field and byte that a transaction wrote: when one
+ * changes here, so did a format, and that needs a version.
+ */
+test('kinds write the bytes that they wrote when they were released', () => {
+  const played = scene();
+  const rows = TRANSACTION_KINDS.flatMap((kind) => {
+    for (const name of Object.values(ACTORS)) {
+      const chain = played.chain.fork();
+      const body = bodyOf(played.chain, kind, name, 'maria', played) as Bodies[typeof kind];
+      if (chain.send(name, kind, body) === 'ok') return rowOf(kind, chain);
+    }
+    return [];
+  });
+  expect(`\n${[...rows, ...later()].join('\n')}\n`).toMatchInlineSnapshot(`
+    "
+    person.register 5f17f00b3824cbbd
+    person.approve cfb24e5cc1e03804
+    person.refuse f64b4967bd38a0d7
+    person.suspend 4b2ffe36927f7019
+    person.reinstate a9fc8dad248aeb1b
+    device.enrol 499c014991724601
+    device.revoke 636d87678eb076a0
+    assignment.request 7e3e50f6794362eb
+    assignment.create 67dfdfc74e0f376a
+    assignment.accept 73deb050c84692a1
+    assignment.end fd623fc4d42306d8
+    keyring.update 159d090cd99f26c0
+    record.anchor 28963c8920e1f6de
+    record.erase 337e3f28bea2d40a
+    grant.request a0bfdd45dd15301c
+    grant.refuse 3a53b9bf01cfb164
+    grant.create 6cc916ddac154e06
+    grant.revoke fd8f8e934ad5bfce
+    access.request 6210c89cd9352560
+    access.search 113f7d3497d715c4
+    access.report 9f30ae338fc79951
+    person.rotate-keys e822ffb5dc12ce62
+    person.erase 4a807f0c182d436f
+    recovery.start a0f63dfa7995fe01
+    recovery.veto eb7aa38aebc72b2c
+    recovery.finish 5f19f5aff6c521fa
+    cover.create 93a78f6d10002edb
+    cover.end 17fdbe550cd964ab
+    guardianship.create cb2bda6576a733c9
+    guardianship.confirm b06aa0c7a850ba5d
+    guardianship.end e93135b887e8d733
+    dashboard.declare 855e8521a491d001
+    emergency.share 12566cc53d3117b0
+    emergency.unshare 47163ac2850935b9
+    recovery.share a905f0c4cbb86bcb
+    emergency.request a7a810e0fb125f58
+    emergency.countersign 446e9a5446bbfb25
+    emergency.end bb57aaa7fb3aa4c7
+    emergency.review 494efd833cecab2a
+    membership.admit 76299fba943f50aa
+    membership.vote 7d1a50b15b8e778e
+    rules.propose 357af60115945be7
+    person.move b91ca2696af6ffe7
+    person.receive a84b4e3be9d390f1
+    recovery.unshare f6a9864516f088fe
+    membership.remove 29cc6b08bd5449d5
+    "
+  `);
+});
