@@ -8,8 +8,8 @@ import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
 import type { LedgerState, StateChange } from './ledger-state.ts';
 import { Overlay } from './overlay.ts';
 import { readsOf } from './reads.ts';
-import { RULES_KNOWN, rulesAt } from './rule-versions.ts';
 import type { BlockContext } from './rules/rule.ts';
+import { RULES_KNOWN, rulesAt } from './schema/index.ts';
 import { decodeTransaction } from './transaction.ts';
 import type { DecodedTransaction } from './transaction.ts';
 

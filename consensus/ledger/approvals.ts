@@ -1,4 +1,4 @@
-import type { Role } from './entry.ts';
+import type { Role } from './schema/index.ts';
 
 /** Roles that two administrators must approve: who could harm many, and who could make such a one alone. */
 const DUAL_CONTROL: ReadonlySet<string> = new Set(['doctor', 'administrator']);

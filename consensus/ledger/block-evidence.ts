@@ -7,21 +7,17 @@ import {
   PROXY_PAYLOAD_BYTES_MAX,
   SIGNATURE_BYTES,
 } from './bounds.ts';
-import { ENTRY } from './entry.ts';
-import type { EvidenceEntry } from './entry.ts';
-import type { ProxyEvidenceBody } from './evidence-body.ts';
 import { equivocationOf, falseConversionOf } from './evidence.ts';
 import type { Fault } from './evidence.ts';
 import { LedgerError } from './ledger-error.ts';
 import type { RefusalCode } from './ledger-error.ts';
 import { validatorsAt } from './membership.ts';
 import type { Overlay } from './overlay.ts';
-import { readEvidence } from './readers.ts';
-import type { Get } from './readers.ts';
 import type { BlockContext } from './rules/rule.ts';
 import { append } from './rules/rule.ts';
+import { readEvidence, STATE } from './schema/index.ts';
+import type { EvidenceEntry, Get, ProxyEvidenceBody } from './schema/index.ts';
 import { bytesShape, decodeShape, integerShape, listShape, oneOf, ShapeError } from './shape.ts';
-import { stateKeys } from './state-keys.ts';
 
 /** What nodes put into blocks themselves, without a person: the same proofs as the bodies of `evidence.*`. */
 export type NodeEvidence =
@@ -110,7 +106,7 @@ export function recordEvidence(
     if (readEvidence(state.get, node, slot) !== undefined) return 'evidence-known';
     const transaction = hash(DOMAIN.evidence, bytes);
     const entry = { node, kind, reporter, transaction, height: context.height };
-    state.put(stateKeys.evidence(node, slot), ENTRY.evidence.encode(entry));
+    STATE.evidence.write(state, node, slot, entry);
     append(state, 'evidence-of', node, transaction);
   }
   return undefined;

@@ -1,10 +1,8 @@
 import { equalBytes } from '#crypto';
 import { COUNTERSIGN_WINDOW_MS } from './bounds.ts';
-import type { EmergencyVerdict } from './emergency-body.ts';
-import type { Emergency, EmergencyReview } from './emergency-entry.ts';
 import { isMemberAt } from './membership.ts';
-import type { Get } from './readers.ts';
-import { readEmergency, readPerson, readSharing } from './readers.ts';
+import { readEmergency, readPerson, readSharing } from './schema/index.ts';
+import type { Emergency, EmergencyReview, EmergencyVerdict, Get } from './schema/index.ts';
 
 /**
  * `waiting`: for the countersignature. `lapsed`: it did not come in time, nothing was ever open. `open`: nodes release.

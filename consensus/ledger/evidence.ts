@@ -12,9 +12,8 @@ import {
   SIGNATURE_BYTES,
 } from './bounds.ts';
 import { LedgerError } from './ledger-error.ts';
-import type { Get } from './readers.ts';
-import { readAccess, readGrant, readInstitution } from './readers.ts';
-import type { ProxyEvidenceBody } from './evidence-body.ts';
+import { readAccess, readGrant, readInstitution } from './schema/index.ts';
+import type { Get, ProxyEvidenceBody } from './schema/index.ts';
 import {
   bytesShape,
   decodeShape,

@@ -1,44 +1,32 @@
 import { equalBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import { EXPIRY_HEIGHTS_MAX, SIGNATURE_BYTES } from './bounds.ts';
-import type { TransactionKind } from './body.ts';
-import { ENTRY } from './entry.ts';
-import type { Person, Role } from './entry.ts';
 import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
 import { isMemberAt } from './membership.ts';
 import { Overlay } from './overlay.ts';
-import type { Get } from './readers.ts';
-import { readInstitution, readNonce, readPerson } from './readers.ts';
-import { announceSearch, reportAccess, requestAccess } from './rules/access.ts';
-import { acceptAssignment, createAssignment, endAssignment, requestAssignment } from './rules/assignment.ts';
-import { enrolDevice, revokeDevice } from './rules/device.ts';
-import { createCover, endCover } from './rules/cover.ts';
-import {
-  countersignEmergency,
-  endEmergency,
-  requestEmergency,
-  reviewEmergency,
-  shareForEmergency,
-  unshareForEmergency,
-} from './rules/emergency.ts';
-import { reportEquivocation, reportProxy } from './rules/evidence.ts';
-import { createGrant, refuseGrant, requestGrant, revokeGrant } from './rules/grant.ts';
-import { confirmGuardianship, createGuardianship, endGuardianship } from './rules/guardianship.ts';
-import { finishRecovery, rotateKeys, startRecovery, vetoRecovery } from './rules/key-change.ts';
-import { declareDashboard } from './rules/dashboard.ts';
-import { moveHome, receivePerson } from './rules/move.ts';
-import { publishIdentityKey } from './rules/identity.ts';
-import { updateKeyring } from './rules/keyring.ts';
-import { proposeAdmission, proposeRemoval, voteOnProposal } from './rules/membership.ts';
-import { approve, erasePerson, refusePerson, register, reinstate, suspend } from './rules/person.ts';
-import { shareForRecovery, unshareForRecovery } from './rules/recovery-deposit.ts';
-import { anchorRecords, eraseRecords } from './rules/record.ts';
-import { confirmDeals, dealShares, finishResharing } from './rules/resharing.ts';
-import { proposeRules } from './rules/rule-versions.ts';
+import { ACCESS_RULES } from './rules/access.ts';
+import { ASSIGNMENT_RULES } from './rules/assignment.ts';
+import { COVER_RULES } from './rules/cover.ts';
+import { DASHBOARD_RULES } from './rules/dashboard.ts';
+import { DEVICE_RULES } from './rules/device.ts';
+import { EMERGENCY_RULES } from './rules/emergency.ts';
+import { EVIDENCE_RULES } from './rules/evidence.ts';
+import { GRANT_RULES } from './rules/grant.ts';
+import { GUARDIANSHIP_RULES } from './rules/guardianship.ts';
+import { IDENTITY_RULES } from './rules/identity.ts';
+import { KEY_CHANGE_RULES } from './rules/key-change.ts';
+import { KEYRING_RULES } from './rules/keyring.ts';
+import { MEMBERSHIP_RULES } from './rules/membership.ts';
+import { MOVE_RULES } from './rules/move.ts';
+import { PERSON_RULES } from './rules/person.ts';
+import { RECORD_RULES } from './rules/record.ts';
+import { RECOVERY_DEPOSIT_RULES } from './rules/recovery-deposit.ts';
+import { RESHARING_RULES } from './rules/resharing.ts';
+import { VERSION_RULES } from './rules/rule-versions.ts';
 import { append, Refused } from './rules/rule.ts';
 import type { BlockContext, Outcome, Rule, Run } from './rules/rule.ts';
-import { KIND_SINCE, rulesAt } from './rule-versions.ts';
-import { stateKeys } from './state-keys.ts';
+import { KINDS, readInstitution, readNonce, readPerson, rulesAt, STATE } from './schema/index.ts';
+import type { Get, Person, TransactionKind } from './schema/index.ts';
 import type { DecodedTransaction, Transaction, TransactionOf } from './transaction.ts';
 import { verifyTransaction } from './verify.ts';
 
@@ -55,115 +43,27 @@ export interface LedgerEvent {
   readonly persons: readonly Uint8Array[];
 }
 
-/** Who may send a kind at all; the rule of the kind says on which conditions. Registration has no sender yet. */
-export const SENDER_ROLES: { readonly [K in TransactionKind]: readonly Role[] } = {
-  'person.register': [],
-  'person.approve': ['administrator'],
-  'person.refuse': ['administrator'],
-  'person.suspend': ['administrator'],
-  'person.reinstate': ['administrator'],
-  'device.enrol': ['patient'],
-  'device.revoke': ['patient'],
-  'assignment.request': ['patient', 'doctor'],
-  'assignment.create': ['administrator'],
-  'assignment.accept': ['patient'],
-  'assignment.end': ['patient', 'doctor', 'administrator'],
-  'keyring.update': ['patient', 'doctor'],
-  'record.anchor': ['patient', 'doctor', 'device'],
-  'record.erase': ['patient'],
-  'grant.request': ['doctor', 'researcher'],
-  'grant.refuse': ['patient', 'doctor'],
-  'grant.create': ['patient', 'doctor'],
-  'grant.revoke': ['patient', 'doctor'],
-  'access.request': ['doctor', 'researcher'],
-  'access.search': ['doctor', 'researcher'],
-  'access.report': ['patient', 'doctor'],
-  'person.rotate-keys': ['patient', 'doctor', 'researcher', 'administrator', 'auditor'],
-  'person.erase': ['patient'],
-  'person.move': ['patient'],
-  'person.receive': ['administrator'],
-  'recovery.start': ['administrator'],
-  'recovery.veto': ['patient', 'doctor', 'researcher', 'administrator', 'auditor'],
-  'recovery.finish': ['administrator'],
-  'cover.create': ['patient', 'doctor'],
-  'cover.end': ['patient', 'doctor'],
-  'guardianship.create': ['administrator'],
-  'guardianship.confirm': ['administrator'],
-  'guardianship.end': ['patient', 'administrator'],
-  'identity.publish': ['administrator'],
-  'dashboard.declare': ['administrator'],
-  'emergency.share': ['patient'],
-  'emergency.unshare': ['patient'],
-  'recovery.share': ['patient', 'doctor', 'researcher', 'administrator', 'auditor'],
-  'recovery.unshare': ['patient', 'doctor', 'researcher', 'administrator', 'auditor'],
-  'emergency.request': ['doctor'],
-  'emergency.countersign': ['administrator'],
-  'emergency.end': ['patient', 'doctor', 'administrator'],
-  'emergency.review': ['patient', 'administrator', 'auditor'],
-  'evidence.equivocation': ['doctor', 'researcher', 'administrator', 'auditor'],
-  'evidence.proxy': ['doctor', 'researcher', 'administrator', 'auditor'],
-  'membership.admit': ['administrator'],
-  'membership.remove': ['administrator'],
-  'membership.vote': ['administrator'],
-  'reshare.deal': ['node'],
-  'reshare.confirm': ['node'],
-  'reshare.finish': ['node'],
-  'rules.propose': ['administrator'],
-};
-
-const RULES: { readonly [K in TransactionKind]: Rule<K> } = {
-  'person.register': register,
-  'person.approve': approve,
-  'person.refuse': refusePerson,
-  'person.suspend': suspend,
-  'person.reinstate': reinstate,
-  'device.enrol': enrolDevice,
-  'device.revoke': revokeDevice,
-  'assignment.request': requestAssignment,
-  'assignment.create': createAssignment,
-  'assignment.accept': acceptAssignment,
-  'assignment.end': endAssignment,
-  'keyring.update': updateKeyring,
-  'record.anchor': anchorRecords,
-  'record.erase': eraseRecords,
-  'grant.request': requestGrant,
-  'grant.refuse': refuseGrant,
-  'grant.create': createGrant,
-  'grant.revoke': revokeGrant,
-  'access.request': requestAccess,
-  'access.search': announceSearch,
-  'access.report': reportAccess,
-  'person.rotate-keys': rotateKeys,
-  'person.erase': erasePerson,
-  'person.move': moveHome,
-  'person.receive': receivePerson,
-  'recovery.start': startRecovery,
-  'recovery.veto': vetoRecovery,
-  'recovery.finish': finishRecovery,
-  'cover.create': createCover,
-  'cover.end': endCover,
-  'guardianship.create': createGuardianship,
-  'guardianship.confirm': confirmGuardianship,
-  'guardianship.end': endGuardianship,
-  'identity.publish': publishIdentityKey,
-  'dashboard.declare': declareDashboard,
-  'emergency.share': shareForEmergency,
-  'emergency.unshare': unshareForEmergency,
-  'recovery.share': shareForRecovery,
-  'recovery.unshare': unshareForRecovery,
-  'emergency.request': requestEmergency,
-  'emergency.countersign': countersignEmergency,
-  'emergency.end': endEmergency,
-  'emergency.review': reviewEmergency,
-  'evidence.equivocation': reportEquivocation,
-  'evidence.proxy': reportProxy,
-  'membership.admit': proposeAdmission,
-  'membership.remove': proposeRemoval,
-  'membership.vote': voteOnProposal,
-  'reshare.deal': dealShares,
-  'reshare.confirm': confirmDeals,
-  'reshare.finish': finishResharing,
-  'rules.propose': proposeRules,
+/** A kind without a rule does not compile. */
+const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
+  ...ACCESS_RULES,
+  ...ASSIGNMENT_RULES,
+  ...COVER_RULES,
+  ...DASHBOARD_RULES,
+  ...DEVICE_RULES,
+  ...EMERGENCY_RULES,
+  ...EVIDENCE_RULES,
+  ...GRANT_RULES,
+  ...GUARDIANSHIP_RULES,
+  ...IDENTITY_RULES,
+  ...KEY_CHANGE_RULES,
+  ...KEYRING_RULES,
+  ...MEMBERSHIP_RULES,
+  ...MOVE_RULES,
+  ...PERSON_RULES,
+  ...RECORD_RULES,
+  ...RECOVERY_DEPOSIT_RULES,
+  ...RESHARING_RULES,
+  ...VERSION_RULES,
 };
 
 /**
@@ -180,7 +80,7 @@ export function execute(
   if (!judged.ok) return judged;
   const { state, outcome } = judged;
   const { sender, nonce } = decoded.transaction;
-  state.put(stateKeys.nonce(sender), ENTRY.count.encode({ count: nonce + 1 }));
+  STATE.nonce.write(state, sender, { count: nonce + 1 });
   appendAudit(state, context, decoded, outcome);
   return { ok: true, writes: state, event: eventOf(context, decoded, outcome) };
 }
@@ -210,7 +110,7 @@ function applyRule<K extends TransactionKind>(
   run: Run,
   transaction: TransactionOf<K> & { kind: K },
 ): Outcome {
-  const rule: Rule<K> = RULES[transaction.kind];
+  const rule: Rule<K> = RULE_OF[transaction.kind];
   return rule(run, transaction);
 }
 
@@ -239,13 +139,12 @@ function admit(
   if (nonce > expected) return refusal('nonce-ahead', { expected, given: nonce });
   if (kind === 'person.register') return known === undefined ? sender : refusal('already-registered');
   if (sender.status !== 'active') return refusal('sender-not-active', { status: sender.status });
-  if (!SENDER_ROLES[kind].includes(sender.role))
-    return refusal('role-not-allowed', { role: sender.role, kind });
+  const { by, since = 1 } = KINDS[kind];
+  if (!by.includes(sender.role)) return refusal('role-not-allowed', { role: sender.role, kind });
   // Staff act for their institution; a patient, and her devices, are nobody's.
   const isStaff = sender.role !== 'patient' && sender.role !== 'device';
   if (isStaff && !isMemberAt(get, height, sender.home))
     return refusal('institution-not-member', { institution: toHex(sender.home) });
-  const since = KIND_SINCE[kind] ?? 1;
   if (rulesAt(get, height) < since) return refusal('rules-not-in-force', { since });
   return sender;
 }
@@ -276,7 +175,7 @@ function applicantOf(transaction: Transaction): Person | undefined {
 
 /** A node speaks for its institution with its validator key, and is nobody's to approve or suspend. */
 function nodeOf(get: Get, { kind, sender }: Transaction): Person | undefined {
-  if (!SENDER_ROLES[kind].includes('node')) return undefined;
+  if (!KINDS[kind].by.includes('node')) return undefined;
   const institution = readInstitution(get, sender);
   if (institution === undefined) return undefined;
   const { id, validatorKey, sealKey, fromHeight } = institution;
@@ -308,7 +207,7 @@ function appendAudit(
   outcome: Outcome,
 ): void {
   if (outcome.audit === null || outcome.patient === null) return;
-  const line = ENTRY.audit.encode({
+  const line = STATE.audit.encode({
     kind: decoded.transaction.kind,
     height: context.height,
     timeMs: context.timeMs,

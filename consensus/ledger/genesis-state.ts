@@ -1,13 +1,11 @@
-import { ENTRY } from './entry.ts';
 import { nodesOf } from './genesis.ts';
 import type { Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
 import { LedgerState } from './ledger-state.ts';
 import { Overlay } from './overlay.ts';
-import { readPerson } from './readers.ts';
 import { firstAdministrator, putPerson } from './rules/person.ts';
 import { append } from './rules/rule.ts';
-import { CONSORTIUM, stateKeys } from './state-keys.ts';
+import { CONSORTIUM, readPerson, STATE } from './schema/index.ts';
 
 /**
  * The state before block 1: the institutions, and their first administrators, who are active and whose registration
@@ -17,18 +15,17 @@ export function genesisState(genesis: Genesis): LedgerState {
   const empty = new LedgerState(null);
   const state = new Overlay((key) => empty.get(key));
   const { version } = genesis;
-  if (version > 1)
-    state.put(stateKeys.rules(), ENTRY.ruleChange.encode({ version, fromHeight: 1, before: version }));
+  if (version > 1) STATE.rules.write(state, { version, fromHeight: 1, before: version });
   const nodes = nodesOf(genesis);
   for (const node of nodes) {
     const entry = { ...node, addresses: [...node.addresses], fromHeight: 1, untilHeight: null };
-    state.put(stateKeys.institution(node.id), ENTRY.institution.encode(entry));
+    STATE.institution.write(state, node.id, entry);
     append(state, 'institutions', CONSORTIUM, node.id);
   }
   const members = nodes.map(({ id, validatorKey, index }) => ({ id, validatorKey, index }));
   const first = { number: 0, fromHeight: 1, members };
-  state.put(stateKeys.epoch(0), ENTRY.epoch.encode(first));
-  state.put(stateKeys.schedule(), ENTRY.schedule.encode({ last: first, before: first }));
+  STATE.epoch.write(state, 0, first);
+  STATE.schedule.write(state, { last: first, before: first });
   for (const { id: home, administrators } of genesis.institutions) {
     for (const keys of administrators) {
       const administrator = firstAdministrator(home, keys, 0);
@@ -36,7 +33,7 @@ export function genesisState(genesis: Genesis): LedgerState {
         throw new LedgerError('genesis-malformed', { field: 'administrators' });
       }
       putPerson(state, administrator);
-      state.put(stateKeys.nonce(administrator.id), ENTRY.count.encode({ count: 1 }));
+      STATE.nonce.write(state, administrator.id, { count: 1 });
     }
   }
   return empty.with(state.changes());

@@ -2,63 +2,14 @@
 export { applyTransactions, checkTransaction, selectTransactions } from './apply.ts';
 export type { Applied, BlockRefusal, Selection } from './apply.ts';
 export { approvalsNeeded } from './approvals.ts';
+export { attachmentsOf, personConcerned } from './attachments.ts';
 export { checkEvidence, decodeNodeEvidence, encodeNodeEvidence, faultOf } from './block-evidence.ts';
 export type { EvidenceOfBlock, NodeEvidence } from './block-evidence.ts';
-export { isPriority, PERSON_ROLES, REPORT_ACTIONS, TRANSACTION_KINDS } from './body.ts';
-export type {
-  AccessItem,
-  AccessReportBody,
-  AccessRequestBody,
-  AnchorBody,
-  AnchoredRecord,
-  AssignmentBody,
-  ApproveBody,
-  Bodies,
-  DecisionBody,
-  GrantCreateBody,
-  GrantRefuseBody,
-  GrantRequestBody,
-  KeyringBody,
-  PersonRole,
-  Receipt,
-  RegisterBody,
-  ReplacedRecord,
-  ReportAction,
-  TransactionKind,
-} from './body.ts';
 export * from './bounds.ts';
 export { readRecoverable } from './recovery-phase.ts';
 export type { Recoverable } from './recovery-phase.ts';
-export { EMERGENCY_REASONS, EMERGENCY_VERDICTS } from './emergency-body.ts';
-export type {
-  EmergencyReason,
-  EmergencyRequestBody,
-  EmergencyReviewBody,
-  EmergencyShareBody,
-  EmergencyVerdict,
-} from './emergency-body.ts';
-export type { Emergency, EmergencyReview, EmergencySharing } from './emergency-entry.ts';
 export { emergencyPhase, isServed, readReleasable, verdictOf } from './emergency-phase.ts';
 export type { EmergencyPhase } from './emergency-phase.ts';
-export { ASSIGNMENT_STATUSES, PERSON_STATUSES, REQUEST_STATUSES, ROLES } from './entry.ts';
-export type {
-  Access,
-  Assignment,
-  AssignmentRequest,
-  AuditLine,
-  EvidenceEntry,
-  Grant,
-  GrantRequest,
-  InstitutionEntry,
-  KeyringEntry,
-  Lane,
-  Person,
-  PersonStatus,
-  Provisional,
-  RecordEntry,
-  Role,
-} from './entry.ts';
-export { SENDER_ROLES } from './execute.ts';
 export type { LedgerEvent } from './execute.ts';
 export {
   chainIdOf,
@@ -79,6 +30,7 @@ export { StoredStates } from './stored-states.ts';
 export { passReadsOn, readsOf } from './reads.ts';
 export type { StateChange } from './ledger-state.ts';
 export {
+  provenReader,
   transactionProof,
   ValidatorHistory,
   verifyHead,
@@ -92,10 +44,6 @@ export {
   isMemberAt,
   membersAt,
   membershipMajority,
-  readApplicant,
-  readEpoch,
-  readProposal,
-  readProposalAbout,
   readSchedule,
   signAdmission,
   thresholdAmong,
@@ -104,17 +52,6 @@ export {
   validatorsOfEpoch,
   verifyAdmission,
 } from './membership.ts';
-export type { Applicant, MembershipAdmitBody, MembershipRemoveBody } from './membership-body.ts';
-export type { Ballot, Epoch, EpochMember, Proposal, Schedule, Voice } from './membership-entry.ts';
-export type {
-  CoverBody,
-  GuardianBody,
-  GuardianshipBody,
-  IdentityKeyBody,
-  RecoveryStartBody,
-  RotateKeysBody,
-} from './person-body.ts';
-export type { Cover, DeclaredDashboard, FormerKeys, Guardianship, Move, Recovery } from './person-entry.ts';
 export { outlineOf, piecesOf } from './map/outline.ts';
 export type { Outline, Piece } from './map/outline.ts';
 export { verifyProof } from './map/proof.ts';
@@ -129,25 +66,11 @@ export {
   lockOf,
   reshareThreshold,
 } from './resharing.ts';
-export type { Held } from './resharing.ts';
-export type { ReshareConfirmBody, ReshareDealBody } from './resharing-body.ts';
-export type { Confirmation, Deal, Dealer, Resharing } from './resharing-entry.ts';
-export * from './readers.ts';
-export {
-  headerVersionAt,
-  readRuleChange,
-  readRulesProposal,
-  RULES,
-  RULES_KNOWN,
-  rulesAt,
-} from './rule-versions.ts';
-export type { RuleChange, RulesProposal, RulesProposeBody } from './rule-versions-entry.ts';
 export { anchoredIn, storedHashOf } from './receipt.ts';
 export type { StoredRecord } from './receipt.ts';
 export { identityKeyBytes } from './rules/identity.ts';
 export type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
-export { CONSORTIUM, KEYRING_PLACES, LISTS, listCountKey, listItemKey, stateKeys } from './state-keys.ts';
-export type { ListName } from './state-keys.ts';
+export * from './schema/index.ts';
 export {
   decodeTransaction,
   encodeTransaction,

@@ -1,4 +1,4 @@
-import { equalBytes } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import {
   decodeCertificate,
@@ -14,6 +14,7 @@ import { rootFromTransactionPath, transactionPath } from '../transaction-tree.ts
 import { chainIdOf, validatorsOf } from './genesis.ts';
 import type { Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
+import type { Get } from './schema/index.ts';
 
 /**
  * One change of the validators, as a chain of trust needs it: the last header that the old ones certified, which
@@ -186,4 +187,16 @@ export function verifyTransactionInclusion(
 ): void {
   const root = rootFromTransactionPath(transaction, proof.index, proof.count, proof.path);
   if (root === undefined || !equalBytes(root, header.txRoot)) throw new LedgerError('inclusion-invalid');
+}
+
+/**
+ * `get` over what `verifyProof` gave. Throws LedgerError('proof-invalid') for a key that the proof was not asked about,
+ * so that "not asked" is never read as "absent".
+ */
+export function provenReader(values: ReadonlyMap<string, Uint8Array | undefined>): Get {
+  return (key) => {
+    const name = toHex(key);
+    if (!values.has(name)) throw new LedgerError('proof-invalid', { field: 'coverage' });
+    return values.get(name);
+  };
 }

@@ -2,15 +2,11 @@ import { DOMAIN, encode, equalBytes, nodeIdOf, signTagged, verifyTagged } from '
 import type { Backend } from '#crypto';
 import { quorum, validatorsHashOf } from '../block.ts';
 import type { ValidatorSet } from '../block.ts';
-import { ENTRY } from './entry.ts';
-import type { InstitutionEntry } from './entry.ts';
 import type { Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
-import type { Applicant } from './membership-body.ts';
-import type { Epoch, Proposal, Schedule } from './membership-entry.ts';
-import { readInstitution } from './readers.ts';
-import type { Get } from './readers.ts';
-import { stateKeys } from './state-keys.ts';
+import { readEpoch, readInstitution, STATE } from './schema/index.ts';
+import type { Applicant, Epoch, Get, InstitutionEntry, Schedule } from './schema/index.ts';
+import type { Given } from './shape.ts';
 
 /** Heights between a decision and the first height that it can change: what header h promises of h+1 is settled by then. */
 export const CHANGE_DELAY_HEIGHTS = 2;
@@ -25,21 +21,15 @@ let decoded: { readonly bytes: Uint8Array; readonly schedule: Schedule } | undef
 
 /** The newest two epochs. Throws LedgerError('state-malformed') for a state without any. */
 export function readSchedule(get: Get): Schedule {
-  const bytes = get(stateKeys.schedule());
+  const bytes = get(STATE.schedule.key());
   if (bytes === undefined) throw new LedgerError('state-malformed', { field: 'schedule' });
   if (decoded?.bytes === bytes) return decoded.schedule;
   const schedule =
     decoded !== undefined && equalBytes(decoded.bytes, bytes)
       ? decoded.schedule
-      : ENTRY.schedule.decode(bytes);
+      : STATE.schedule.decode(bytes);
   decoded = { bytes, schedule };
   return schedule;
-}
-
-/** An epoch that was superseded, or the newest. */
-export function readEpoch(get: Get, number: number): Epoch | undefined {
-  const bytes = get(stateKeys.epoch(number));
-  return bytes === undefined ? undefined : ENTRY.epoch.decode(bytes);
 }
 
 /**
@@ -106,29 +96,8 @@ export function thresholdAmong(genesis: Genesis, threshold: number, before: numb
   return Math.min(after, Math.max(least, kept));
 }
 
-export function readProposal(get: Get, id: Uint8Array): Proposal | undefined {
-  const bytes = get(stateKeys.proposal(id));
-  return bytes === undefined ? undefined : ENTRY.proposal.decode(bytes);
-}
-
-/** What the institution of a proposal to admit has shown of itself. */
-export function readApplicant(get: Get, proposal: Uint8Array): Applicant | undefined {
-  const bytes = get(stateKeys.applicant(proposal));
-  return bytes === undefined ? undefined : ENTRY.applicant.decode(bytes);
-}
-
-/** The newest proposal that an institution (`proposer`) has made about another or itself, whatever became of it. */
-export function readProposalAbout(
-  get: Get,
-  institution: Uint8Array,
-  proposer: Uint8Array,
-): Proposal | undefined {
-  const bytes = get(stateKeys.proposalAbout(institution, proposer));
-  return bytes === undefined ? undefined : readProposal(get, bytes);
-}
-
 /** What an institution signs to join: the chain, its keys, addresses and administrators, and until when that is good. */
-export function admissionBytes(chainId: Uint8Array, applicant: Applicant): Uint8Array {
+export function admissionBytes(chainId: Uint8Array, applicant: Given<Applicant>): Uint8Array {
   const { name, validatorKey, sealKey, peerId, addresses, administrators, expiresAtMs } = applicant;
   return encode([chainId, name, validatorKey, sealKey, peerId, addresses, administrators, expiresAtMs]);
 }
@@ -137,7 +106,7 @@ export function admissionBytes(chainId: Uint8Array, applicant: Applicant): Uint8
 export function signAdmission(
   backend: Backend,
   chainId: Uint8Array,
-  applicant: Applicant,
+  applicant: Given<Applicant>,
   secretKey: Uint8Array,
 ): Uint8Array {
   return signTagged(backend, DOMAIN.admission, admissionBytes(chainId, applicant), secretKey);
@@ -146,7 +115,7 @@ export function signAdmission(
 export function verifyAdmission(
   backend: Backend,
   chainId: Uint8Array,
-  applicant: Applicant,
+  applicant: Given<Applicant>,
   signature: Uint8Array,
 ): boolean {
   const bytes = admissionBytes(chainId, applicant);
@@ -154,12 +123,12 @@ export function verifyAdmission(
 }
 
 /** The applicant's own words in a proposal to admit it. */
-export function applicantOf(body: Applicant): Applicant {
+export function applicantOf(body: Given<Applicant>): Given<Applicant> {
   const { name, validatorKey, sealKey, peerId, addresses, administrators, expiresAtMs } = body;
   return { name, validatorKey, sealKey, peerId, addresses, administrators, expiresAtMs };
 }
 
 /** The id that an applicant will have. */
-export function applicantId({ validatorKey, sealKey }: Applicant): Uint8Array {
+export function applicantId({ validatorKey, sealKey }: Given<Applicant>): Uint8Array {
   return nodeIdOf(validatorKey, sealKey);
 }

@@ -1,6 +1,6 @@
 import type { StateChange } from './ledger-state.ts';
 import { bytesToText } from './map/tree.ts';
-import type { Get } from './readers.ts';
+import type { Get } from './schema/index.ts';
 
 /** Writes on top of a state that stays as it is. Overlays stack: one for the block, one for each transaction. */
 export class Overlay {

@@ -1,6 +1,6 @@
 import type { LedgerState, StateChange } from './ledger-state.ts';
 import { bytesToText } from './map/tree.ts';
-import type { Get } from './readers.ts';
+import type { Get } from './schema/index.ts';
 
 /** More are read in the time of some blocks only by who has no good use for them. */
 const READS_MAX = 4096;

@@ -1,10 +1,9 @@
 import { DOMAIN, encode, hash, recordIdOf, toHex, verifyTagged } from '#crypto';
 import type { Backend, CID } from '#crypto';
 import { hashedOnce } from '../hashed-once.ts';
-import type { Receipt } from './body.ts';
 import type { Facts, RefusalCode } from './ledger-error.ts';
-import { readInstitution } from './readers.ts';
-import type { Get } from './readers.ts';
+import { readInstitution } from './schema/index.ts';
+import type { Get, Receipt } from './schema/index.ts';
 import type { TransactionOf } from './transaction.ts';
 
 /** The records that a transaction anchors, in its order, with their ids. */

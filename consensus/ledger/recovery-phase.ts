@@ -1,9 +1,6 @@
 import { equalBytes } from '#crypto';
-import type { EmergencySharing } from './emergency-entry.ts';
-import type { Person } from './entry.ts';
-import type { Recovery } from './person-entry.ts';
-import type { Get } from './readers.ts';
-import { readPerson, readRecovery, readRecoverySharing } from './readers.ts';
+import { readPerson, readRecovery, readRecoverySharing } from './schema/index.ts';
+import type { EmergencySharing, Get, Person, Recovery } from './schema/index.ts';
 
 export interface Recoverable {
   readonly person: Person;

@@ -1,20 +1,13 @@
 import { equalBytes } from '#crypto';
 import { quorum } from '../block.ts';
 import { RESHARE_WINDOW_MS } from './bounds.ts';
-import type { EmergencySharing } from './emergency-entry.ts';
-import type { Grant } from './entry.ts';
 import type { Genesis } from './genesis.ts';
 import { thresholdAmong } from './membership.ts';
-import type { Epoch } from './membership-entry.ts';
-import { readDeal, readPerson } from './readers.ts';
-import type { Get } from './readers.ts';
-import type { Resharing } from './resharing-entry.ts';
+import { readDeal, readPerson } from './schema/index.ts';
+import type { Epoch, Get, Grant, Held, Resharing } from './schema/index.ts';
 
 /** No holder of a deposit opens it alone, whatever a grant may ask for. */
 export const DEPOSIT_THRESHOLD_LEAST = 2;
-
-/** What institutions hold shares of, and share again when their set changes. The two never have one id. */
-export type Held = Grant | EmergencySharing;
 
 export function isGrant(held: Held): held is Grant {
   return 'rekeys' in held;

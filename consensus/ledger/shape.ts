@@ -1,11 +1,21 @@
-import { CID, decode, encode, SEAL_PUBLIC_KEY_BYTES } from '#crypto';
+import { CID, decode, SEAL_PUBLIC_KEY_BYTES } from '#crypto';
 import type { PublicKeys } from '#crypto';
 import { LedgerError } from './ledger-error.ts';
 import type { LedgerErrorCode } from './ledger-error.ts';
-import { bytesToText } from './map/tree.ts';
 
 /** Turns a decoded value into `T` or throws `ShapeError` with the name of the field. */
 export type Shape<T> = (value: unknown, field: string) => T;
+
+export type ValueOf<S extends Shape<unknown>> = ReturnType<S>;
+export type Fields = Readonly<Record<string, Shape<unknown>>>;
+export type ValuesOf<F extends Fields> = { -readonly [Name in keyof F]: ValueOf<F[Name]> };
+
+/** `T` as a caller hands it in: nothing is added to its lists. */
+export type Given<T> = T extends Uint8Array | CID
+  ? T
+  : T extends readonly (infer Item)[]
+    ? readonly Given<Item>[]
+    : { [Name in keyof T]: Given<T[Name]> };
 
 /** Private to the room: callers turn it into a `LedgerError` that says which bytes were wrong. */
 export class ShapeError extends Error {
@@ -51,7 +61,7 @@ export function textShape(lengthMin: number, lengthMax: number): Shape<string> {
 }
 
 /** One of a fixed list of words. */
-export function oneOf<const W extends readonly string[]>(words: W): Shape<W[number]> {
+export function oneOf<const W extends readonly (string | true)[]>(words: W): Shape<W[number]> {
   return (value, field) => {
     const found = words.find((word) => word === value);
     if (found === undefined) throw new ShapeError(field);
@@ -112,65 +122,6 @@ export const publicKeysShape: Shape<PublicKeys> = objectShape<PublicKeys>({
   delegate: idShape,
   possession: bytesShape(64),
 });
-
-/** Bytes to and from a `T` that is kept as a list of its fields, in the order in which they are declared. */
-export interface EntryCodec<T> {
-  encode(value: T): Uint8Array;
-  decode(bytes: Uint8Array): T;
-}
-
-/** The codec of a state value; decoding throws LedgerError('state-malformed'). */
-export function entryCodec<T extends object>(
-  name: string,
-  bytesMax: number,
-  fields: { [K in keyof T]: Shape<T[K]> },
-): EntryCodec<T> {
-  const names = Object.keys(fields) as (keyof T & string)[];
-  const list = listShape((value: unknown) => value, names.length, names.length);
-  return {
-    encode: (value) => encode(names.map((field) => value[field])),
-    decode: (bytes) =>
-      decodeShape('state-malformed', bytes, bytesMax, (decoded) => {
-        const values = list(decoded, name);
-        const result: Partial<T> = {};
-        for (const [i, field] of names.entries())
-          result[field] = fields[field](values[i], `${name}.${field}`);
-        return result as T;
-      }),
-  };
-}
-
-/**
- * A codec that remembers the newest `max` values it decoded, by their bytes, for entries that nearly every transaction
- * reads and few change. Decoding is a function of the bytes alone, so nothing depends on what is remembered. The same
- * bytes give the same object: it is frozen, with its lists.
- */
-export function remembering<T extends object>(codec: EntryCodec<T>, max: number): EntryCodec<T> {
-  const known = new Map<string, T>();
-  // `readsOf` gives the same array for each read of an entry, and nobody changes what he has read.
-  const same = new WeakMap<Uint8Array, T>();
-  const decode = (bytes: Uint8Array): T => {
-    const text = bytesToText(bytes);
-    const found = known.get(text);
-    if (found !== undefined) return found;
-    const value = codec.decode(bytes);
-    for (const part of Object.values(value)) if (Array.isArray(part)) Object.freeze(part);
-    known.set(text, Object.freeze(value));
-    if (known.size > max) {
-      const oldest = known.keys().next();
-      if (!oldest.done) known.delete(oldest.value);
-    }
-    return value;
-  };
-  return {
-    encode: (value) => codec.encode(value),
-    decode: (bytes) => {
-      let value = same.get(bytes);
-      if (value === undefined) same.set(bytes, (value = decode(bytes)));
-      return value;
-    },
-  };
-}
 
 /** Canonical DAG-CBOR of at most `bytesMax` bytes in the shape, or LedgerError(code) with the field that failed. */
 export function decodeShape<T>(

@@ -1,9 +1,9 @@
 import { DOMAIN, encode, hash, signTagged, verifyTagged } from '#crypto';
 import type { Backend } from '#crypto';
-import { BODY_SHAPES, TRANSACTION_KINDS } from './body.ts';
-import type { Bodies, TransactionKind } from './body.ts';
 import { HEIGHT_MAX, NONCE_MAX, SIGNATURE_BYTES, TRANSACTION_BYTES_MAX } from './bounds.ts';
 import { bytesToText } from './map/tree.ts';
+import { KINDS, TRANSACTION_KINDS } from './schema/index.ts';
+import type { Bodies, TransactionKind } from './schema/index.ts';
 import { bytesShape, decodeShape, idShape, integerShape, listShape, objectShape, oneOf } from './shape.ts';
 
 /** The envelope of one kind. All of it is signed. */
@@ -92,7 +92,7 @@ function decodeWithId(wire: Uint8Array, id: Uint8Array): DecodedTransaction {
   });
   const transaction = decodeShape(code, signedBytes, TRANSACTION_BYTES_MAX, (value) => {
     const envelope = envelopeShape(value, 'transaction');
-    envelope.body = BODY_SHAPES[envelope.kind](envelope.body, 'body');
+    envelope.body = KINDS[envelope.kind].body(envelope.body, 'body');
     return envelope as Transaction;
   });
   return { transaction, hash: id, wire, signedBytes, signature };

@@ -3,11 +3,9 @@ import type { Backend } from '#crypto';
 import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
 import { verifyDeviceConsent, verifyKeyChange } from './key-change.ts';
 import { applicantOf, verifyAdmission } from './membership.ts';
-import type { MembershipAdmitBody } from './membership-body.ts';
-import type { Get } from './readers.ts';
-import type { DeviceEnrolBody, RotateKeysBody } from './person-body.ts';
 import { anchoredIn, receiptFault, storedHashOf } from './receipt.ts';
 import type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
+import type { Get, MembershipAdmitBody, RotateKeysBody } from './schema/index.ts';
 import { verifyTransactionSignature } from './transaction.ts';
 import type { DecodedTransaction } from './transaction.ts';
 
@@ -82,7 +80,7 @@ function newKeysFault(
   backend: Backend,
   chainId: Uint8Array,
   whose: Uint8Array,
-  { keys, signature }: RotateKeysBody | DeviceEnrolBody,
+  { keys, signature }: RotateKeysBody,
   isMeant: typeof verifyKeyChange,
 ): { code: RefusalCode; facts: Facts } | undefined {
   const isGood = verifyPublicKeys(backend, keys) && isMeant(backend, chainId, whose, keys, signature);

@@ -2,7 +2,6 @@
 export { noteBackup, readBackupLog } from './backup-log.ts';
 export type { BackupLine } from './backup-log.ts';
 export { AttachmentKeeper } from './attachment-keeper.ts';
-export { attachmentsOf } from './attachments.ts';
 export { BlockLinks } from './block-links.ts';
 export { BlockRetention } from './block-retention.ts';
 export {

@@ -2,18 +2,17 @@ import { grantIdOf, sharingIdOf } from '#crypto';
 import type { CID } from '#crypto';
 import {
   anchoredIn,
+  attachmentsOf,
   isGrant,
+  personConcerned,
   readCount,
   readDeal,
-  readEmergency,
   readGrant,
   readHeld,
   readItem,
   readRecord,
-  readRequest,
 } from '#consensus/ledger';
 import type { Held, LedgerState, Transaction } from '#consensus/ledger';
-import { attachmentsOf } from './attachments.ts';
 
 /** What a committed transaction does to the blocks that nodes keep. Ids are 32 bytes. */
 export type Retention =
@@ -100,8 +99,9 @@ export function retentionsOf(transaction: Transaction, hash: Uint8Array, state: 
       return newestOf('recovery.share', sender, { boxes: null, sealed: null });
     default: {
       const cids = attachmentsOf(transaction);
-      const person = personConcerned(transaction, state);
-      return cids.length === 0 ? [] : [{ kind: 'keep', owner: hash, person, cids }];
+      if (cids.length === 0) return [];
+      const person = personConcerned(transaction, (key) => state.get(key));
+      return [{ kind: 'keep', owner: hash, person, cids }];
     }
   }
 }
@@ -142,28 +142,4 @@ export function dealsOf(owner: Uint8Array, state: LedgerState): Uint8Array[] {
   return Array.from({ length: readCount(get, 'deals-of', owner) }, (_, i) =>
     readItem(get, 'deals-of', owner, i),
   ).filter((deal) => deal !== undefined);
-}
-
-/** Whose erasure takes the attachments of a transaction along: the person that it is about, else its sender. */
-function personConcerned(transaction: Transaction, state: LedgerState): Uint8Array {
-  const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
-  switch (transaction.kind) {
-    case 'person.approve':
-    case 'person.refuse':
-    case 'person.suspend':
-    case 'person.reinstate':
-      return transaction.body.person;
-    case 'person.move':
-    case 'keyring.update':
-    case 'grant.request':
-    case 'guardianship.create':
-    case 'emergency.request':
-      return transaction.body.patient;
-    case 'grant.refuse':
-      return readRequest(get, transaction.body.request)?.patient ?? transaction.sender;
-    case 'emergency.review':
-      return readEmergency(get, transaction.body.emergency)?.patient ?? transaction.sender;
-    default:
-      return transaction.sender;
-  }
 }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { equalBytes, linkOfDigest, toHex } from '#crypto';
 import type { CID } from '#crypto';
 import {
+  attachmentsOf,
   CONSORTIUM,
   readCount,
   readItem,
@@ -14,7 +15,7 @@ import type { DecodedTransaction, Refusal } from '#consensus/ledger';
 import { LOG_BYTES_MAX, rosterKeys } from '#node/client';
 import type { LaneStretch, NodeStatus } from '#node/client';
 import type { Network } from '#node/network';
-import { attachmentsOf, TagIndex } from '#node/runtime';
+import { TagIndex } from '#node/runtime';
 import type {
   BlockRetention,
   LedgerApplication,

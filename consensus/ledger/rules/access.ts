@@ -1,10 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
-import type { AccessItem } from '../body.ts';
-import { ENTRY } from '../entry.ts';
-import type { Grant, RecordEntry } from '../entry.ts';
-import { readGrant, readPerson, readRecord } from '../readers.ts';
-import { RULES } from '../rule-versions.ts';
-import { stateKeys } from '../state-keys.ts';
+import { readGrant, readPerson, readRecord, RULES, STATE } from '../schema/index.ts';
+import type { AccessItem, Grant, RecordEntry } from '../schema/index.ts';
 import { requireNotErased } from './record.ts';
 import { allDistinct, refuse, require, requirePatient, requirePatientOrCustodian } from './rule.ts';
 import type { Rule, Run } from './rule.ts';
@@ -13,7 +9,7 @@ import type { Rule, Run } from './rule.ts';
  * The delegate's entry in the audit list, without which no proxy converts. The grant must be alive in this very
  * block, so a request that was signed before a revocation and kept back is worth nothing after it.
  */
-export const requestAccess: Rule<'access.request'> = (run, { body }) => {
+const requestAccess: Rule<'access.request'> = (run, { body }) => {
   const { state, sender, context, hash } = run;
   const grant = livingGrantOf(run, body.grant);
   require(new Set(body.items.map(itemText)).size === body.items.length, 'duplicate', { field: 'items' });
@@ -24,17 +20,14 @@ export const requestAccess: Rule<'access.request'> = (run, { body }) => {
       rekeys: grant.rekeys.length,
     });
   }
-  state.put(
-    stateKeys.access(hash),
-    ENTRY.access.encode({
-      id: hash,
-      ...body,
-      patient: grant.patient,
-      delegate: sender.id,
-      height: context.height,
-      timeMs: context.timeMs,
-    }),
-  );
+  STATE.access.write(state, hash, {
+    id: hash,
+    ...body,
+    patient: grant.patient,
+    delegate: sender.id,
+    height: context.height,
+    timeMs: context.timeMs,
+  });
   const records = [...new Map(body.items.map(({ record }) => [toHex(record), record])).values()];
   return { patient: grant.patient, persons: [grant.issuer], audit: { grant: grant.id, records } };
 };
@@ -43,7 +36,7 @@ export const requestAccess: Rule<'access.request'> = (run, { body }) => {
  * The delegate's word that searches under a grant begin. One line stands for all searches of a while, so that the
  * ledger shows neither a keyword nor how often or when exactly one was looked for.
  */
-export const announceSearch: Rule<'access.search'> = (run, { body }) => {
+const announceSearch: Rule<'access.search'> = (run, { body }) => {
   const grant = livingGrantOf(run, body.grant);
   return { patient: grant.patient, persons: [grant.issuer], audit: { grant: grant.id } };
 };
@@ -62,7 +55,7 @@ function livingGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
 }
 
 /** A patient's or custodian's own word of what was opened, searched, exported or printed: they need no proxy. */
-export const reportAccess: Rule<'access.report'> = (run, { body }) => {
+const reportAccess: Rule<'access.report'> = (run, { body }) => {
   requirePatient(run, body.patient);
   requirePatientOrCustodian(run, body.patient);
   require(allDistinct(body.records), 'duplicate', { field: 'records' });
@@ -85,3 +78,9 @@ function recordOf({ state }: Run, patient: Uint8Array, id: Uint8Array): RecordEn
 function itemText({ record, slot, rekey }: AccessItem): string {
   return `${toHex(record)}/${slot}/${rekey}`;
 }
+
+export const ACCESS_RULES = {
+  'access.request': requestAccess,
+  'access.search': announceSearch,
+  'access.report': reportAccess,
+};

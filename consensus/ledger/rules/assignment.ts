@@ -1,24 +1,21 @@
 import { equalBytes } from '#crypto';
 import { CUSTODIANS_MAX } from '../bounds.ts';
-import { ENTRY } from '../entry.ts';
-import type { Assignment } from '../entry.ts';
 import type { Overlay } from '../overlay.ts';
-import { readAssignment, readCustodians, readPerson } from '../readers.ts';
-import { stateKeys } from '../state-keys.ts';
-import type { AssignmentBody } from '../body.ts';
+import { readAssignment, readCustodians, readPerson, STATE } from '../schema/index.ts';
+import type { Assignment, AssignmentBody } from '../schema/index.ts';
 import { append, refuse, require, requireDoctor, requirePatient, requirePatientOrGuardian } from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
 
 function putAssignment(state: Overlay, assignment: Assignment): void {
-  state.put(stateKeys.assignment(assignment.patient, assignment.doctor), ENTRY.assignment.encode(assignment));
+  STATE.assignment.write(state, assignment.patient, assignment.doctor, assignment);
 }
 
 function putCustodians(state: Overlay, patient: Uint8Array, ids: Uint8Array[]): void {
-  state.put(stateKeys.custodians(patient), ENTRY.custodians.encode({ ids }));
+  STATE.custodians.write(state, patient, { ids });
 }
 
 /** Asked for by the doctor herself, the patient or a guardian: the patient's home decides, and the patient consents. */
-export const requestAssignment: Rule<'assignment.request'> = (run, { body }) => {
+const requestAssignment: Rule<'assignment.request'> = (run, { body }) => {
   const { sender, hash, context } = run;
   const patient = requirePatient(run, body.patient);
   if (sender.role === 'doctor') require(equalBytes(body.doctor, sender.id), 'not-permitted');
@@ -26,13 +23,13 @@ export const requestAssignment: Rule<'assignment.request'> = (run, { body }) => 
   requireDoctor(run, body.doctor);
   begin(run, body, 'requested', ['ended']);
   const request = { id: hash, ...body, by: sender.id, height: context.height };
-  run.state.put(stateKeys.assignmentRequest(hash), ENTRY.assignmentRequest.encode(request));
+  STATE.assignmentRequest.write(run.state, hash, request);
   append(run.state, 'assignment-requests-at', patient.home, hash);
   return outcome(body);
 };
 
 /** Proposed by the patient's home institution, asked or not; nothing follows from it until the patient accepts. */
-export const createAssignment: Rule<'assignment.create'> = (run, { body }) => {
+const createAssignment: Rule<'assignment.create'> = (run, { body }) => {
   const patient = requirePatient(run, body.patient);
   require(equalBytes(patient.home, run.sender.home), 'other-institution');
   requireDoctor(run, body.doctor);
@@ -65,7 +62,7 @@ function begin(
 }
 
 /** Only the patient, or a guardian in her place, makes a doctor a custodian. */
-export const acceptAssignment: Rule<'assignment.accept'> = (run, { body }) => {
+const acceptAssignment: Rule<'assignment.accept'> = (run, { body }) => {
   const { state, context } = run;
   requirePatientOrGuardian(run, body.patient);
   // A guardian is there after a suspension and an erasure as well: nobody new is put in charge then.
@@ -80,7 +77,7 @@ export const acceptAssignment: Rule<'assignment.accept'> = (run, { body }) => {
 };
 
 /** Either side, or an administrator of the patient's home; also takes back or turns down a request or a proposal. */
-export const endAssignment: Rule<'assignment.end'> = (run, { body }) => {
+const endAssignment: Rule<'assignment.end'> = (run, { body }) => {
   const { state, sender, context } = run;
   const assignment = assignmentIn(run, body, ['requested', 'proposed', 'active']);
   if (sender.role === 'administrator') {
@@ -107,3 +104,10 @@ function assignmentIn({ state }: Run, body: AssignmentBody, statuses: Assignment
 function outcome({ patient, doctor }: AssignmentBody): Outcome {
   return { patient, persons: [patient, doctor], audit: { subject: doctor } };
 }
+
+export const ASSIGNMENT_RULES = {
+  'assignment.request': requestAssignment,
+  'assignment.create': createAssignment,
+  'assignment.accept': acceptAssignment,
+  'assignment.end': endAssignment,
+};

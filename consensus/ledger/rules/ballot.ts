@@ -1,7 +1,7 @@
 import { equalBytes } from '#crypto';
 import { PROPOSAL_AHEAD_HEIGHTS_MAX, PROPOSAL_LIFETIME_MS } from '../bounds.ts';
 import { epochAt, membershipMajority } from '../membership.ts';
-import type { Ballot, Voice } from '../membership-entry.ts';
+import type { Ballot, Voice } from '../schema/index.ts';
 import { isInOffice, require } from './rule.ts';
 import type { Run } from './rule.ts';
 

@@ -1,9 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { COVER_LIFETIME_MS_MAX, COVERS_MAX } from '../bounds.ts';
-import { ENTRY } from '../entry.ts';
-import type { Cover } from '../person-entry.ts';
-import { readCovers } from '../readers.ts';
-import { stateKeys } from '../state-keys.ts';
+import { readCovers, STATE } from '../schema/index.ts';
+import type { Cover } from '../schema/index.ts';
 import {
   allDistinct,
   includesId,
@@ -17,7 +15,7 @@ import {
 import type { Rule, Run } from './rule.ts';
 
 function putCovers({ state }: Run, patient: Uint8Array, covers: Cover[]): void {
-  state.put(stateKeys.covers(patient), ENTRY.covers.encode({ covers }));
+  STATE.covers.write(state, patient, { covers });
 }
 
 /** Covers of the patient that are not over by time. */
@@ -29,7 +27,7 @@ function runningCovers({ state, context }: Run, patient: Uint8Array): Cover[] {
  * A care team, or cover for a holiday: one act lets several doctors stand in for the sender, until a time. Cover
  * names no further cover, and is over with the right of whoever named it.
  */
-export const createCover: Rule<'cover.create'> = (run, { body }) => {
+const createCover: Rule<'cover.create'> = (run, { body }) => {
   const { sender, context } = run;
   const { patient, doctors, untilMs } = body;
   requirePatient(run, patient);
@@ -52,7 +50,7 @@ export const createCover: Rule<'cover.create'> = (run, { body }) => {
 };
 
 /** Ends every cover of a doctor that the sender may end: the patient's side all, others those that they named or have. */
-export const endCover: Rule<'cover.end'> = (run, { body }) => {
+const endCover: Rule<'cover.end'> = (run, { body }) => {
   const { sender } = run;
   const { patient, doctor } = body;
   const running = runningCovers(run, patient);
@@ -67,4 +65,9 @@ export const endCover: Rule<'cover.end'> = (run, { body }) => {
     running.filter((cover) => !ended.includes(cover)),
   );
   return { patient, persons: [doctor], audit: { subject: doctor } };
+};
+
+export const COVER_RULES = {
+  'cover.create': createCover,
+  'cover.end': endCover,
 };

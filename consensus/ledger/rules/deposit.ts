@@ -1,11 +1,9 @@
 import { equalBytes, sharingIdOf } from '#crypto';
-import { ENTRY } from '../entry.ts';
-import type { EmergencyShareBody } from '../emergency-body.ts';
-import type { EmergencySharing } from '../emergency-entry.ts';
 import { epochAt, grantThresholdLeast } from '../membership.ts';
-import { readSharing } from '../readers.ts';
 import { DEPOSIT_THRESHOLD_LEAST } from '../resharing.ts';
-import { CONSORTIUM, stateKeys } from '../state-keys.ts';
+import { CONSORTIUM, readSharing, STATE } from '../schema/index.ts';
+import type { EmergencyShareBody, EmergencySharing } from '../schema/index.ts';
+import type { Given } from '../shape.ts';
 import { hasShareForEach } from './grant.ts';
 import { append, require } from './rule.ts';
 import type { Run } from './rule.ts';
@@ -35,8 +33,8 @@ export function makeDeposit(run: Run, kind: DepositKind, body: EmergencyShareBod
   require(hasShareForEach(members, body.shares), 'shares-wrong', { institutions: most });
   const id = sharingIdOf(sender.id, body.patient, body.nonce);
   // One id for two deposits would let a part of one stand in for a part of the other.
-  require(state.get(stateKeys.depositor(id)) === undefined, 'sharing-exists');
-  state.put(stateKeys.depositor(id), body.patient);
+  require(STATE.depositor.read(state.get, id) === undefined, 'sharing-exists');
+  STATE.depositor.write(state, id, body.patient);
   append(state, 'held', CONSORTIUM, id);
   putDeposit(run, kind, {
     ...body,
@@ -58,8 +56,6 @@ export function depositKind({ state }: Run, { id, patient }: EmergencySharing): 
   return emergency !== undefined && equalBytes(emergency.id, id) ? 'emergency' : 'recovery';
 }
 
-export function putDeposit({ state }: Run, kind: DepositKind, deposit: EmergencySharing): void {
-  const { patient } = deposit;
-  const key = kind === 'emergency' ? stateKeys.sharing(patient) : stateKeys.recoverySharing(patient);
-  state.put(key, ENTRY.sharing.encode(deposit));
+export function putDeposit({ state }: Run, kind: DepositKind, deposit: Given<EmergencySharing>): void {
+  (kind === 'emergency' ? STATE.sharing : STATE.recoverySharing).write(state, deposit.patient, deposit);
 }

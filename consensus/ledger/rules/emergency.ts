@@ -1,18 +1,18 @@
 import { equalBytes, toHex } from '#crypto';
 import { COUNTERSIGN_WINDOW_MS, REVIEWS_MAX, REVIEWS_OF_PATIENT } from '../bounds.ts';
 import { emergencyPhase } from '../emergency-phase.ts';
-import type { Emergency, EmergencyReview, EmergencySharing } from '../emergency-entry.ts';
-import { ENTRY } from '../entry.ts';
+import { epochAt, isMemberAt } from '../membership.ts';
 import {
+  CONSORTIUM,
   readCustodians,
   readEmergency,
   readEmergencyFor,
   readGuardians,
   readPerson,
   readSharing,
-} from '../readers.ts';
-import { CONSORTIUM, stateKeys } from '../state-keys.ts';
-import { epochAt, isMemberAt } from '../membership.ts';
+  STATE,
+} from '../schema/index.ts';
+import type { Emergency, EmergencyReview, EmergencySharing } from '../schema/index.ts';
 import { makeDeposit, putDeposit } from './deposit.ts';
 import {
   append,
@@ -26,7 +26,7 @@ import {
 import type { Outcome, Rule, Run } from './rule.ts';
 
 /** Opting in: a box for every institution (SCHEME 7). A new deposit takes the place of the one before. */
-export const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
+const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
   requirePatient(run, body.patient);
   requirePatientOrGuardian(run, body.patient);
   makeDeposit(run, 'emergency', body);
@@ -34,7 +34,7 @@ export const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
 };
 
 /** Opting out: nodes delete their parts, and no emergency opens anything. */
-export const unshareForEmergency: Rule<'emergency.unshare'> = (run, { body }) => {
+const unshareForEmergency: Rule<'emergency.unshare'> = (run, { body }) => {
   requirePatientOrGuardian(run, body.patient);
   const sharing = sharingOf(run, body.patient);
   putDeposit(run, 'emergency', { ...sharing, endedHeight: run.context.height });
@@ -42,7 +42,7 @@ export const unshareForEmergency: Rule<'emergency.unshare'> = (run, { body }) =>
 };
 
 /** One at a time for a doctor and patient. It opens nothing before the doctor's institution has countersigned. */
-export const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
+const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
   const { state, sender, context, hash: id } = run;
   const patient = requirePatient(run, body.patient);
   const sharing = sharingOf(run, body.patient);
@@ -65,7 +65,7 @@ export const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
     endedHeight: null,
     reviews: [],
   });
-  state.put(stateKeys.emergencyFor(body.patient, sender.id), id);
+  STATE.emergencyFor.write(state, body.patient, sender.id, id);
   append(state, 'emergencies-of', body.patient, id);
   append(state, 'emergencies-at', sender.home, id);
   const isAbroad =
@@ -75,7 +75,7 @@ export const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
 };
 
 /** By an administrator of the doctor's institution: from this block's time on it runs. */
-export const countersignEmergency: Rule<'emergency.countersign'> = (run, { body }) => {
+const countersignEmergency: Rule<'emergency.countersign'> = (run, { body }) => {
   const { sender, context } = run;
   const emergency = emergencyOf(run, body.emergency);
   const doctor = requireDoctor(run, emergency.doctor);
@@ -97,7 +97,7 @@ export const countersignEmergency: Rule<'emergency.countersign'> = (run, { body 
 };
 
 /** By the doctor, the patient's side, or an administrator of either's institution; from this block on it is over. */
-export const endEmergency: Rule<'emergency.end'> = (run, { body }) => {
+const endEmergency: Rule<'emergency.end'> = (run, { body }) => {
   const { sender, context } = run;
   const emergency = emergencyOf(run, body.emergency);
   const isConcerned =
@@ -121,7 +121,7 @@ export const endEmergency: Rule<'emergency.end'> = (run, { body }) => {
  * doctor's, which has vouched for him; only where there is no other, by one of its own who did not countersign. Every
  * institution, and each on the patient's side, has one voice; none takes the place of another.
  */
-export const reviewEmergency: Rule<'emergency.review'> = (run, { body }) => {
+const reviewEmergency: Rule<'emergency.review'> = (run, { body }) => {
   const { sender, context } = run;
   const emergency = emergencyOf(run, body.emergency);
   const home = sender.role === 'patient' ? null : sender.home;
@@ -151,7 +151,7 @@ function requireOther({ state, sender, context }: Run, { doctor, countersignedBy
 }
 
 function putEmergency({ state }: Run, emergency: Emergency): void {
-  state.put(stateKeys.emergency(emergency.id), ENTRY.emergency.encode(emergency));
+  STATE.emergency.write(state, emergency.id, emergency);
 }
 
 /** The deposit that the patient has made and not taken back. @throws Refused */
@@ -188,3 +188,12 @@ function outcome(
     audit: { subject: doctor, request: emergency },
   };
 }
+
+export const EMERGENCY_RULES = {
+  'emergency.share': shareForEmergency,
+  'emergency.unshare': unshareForEmergency,
+  'emergency.request': requestEmergency,
+  'emergency.countersign': countersignEmergency,
+  'emergency.end': endEmergency,
+  'emergency.review': reviewEmergency,
+};

@@ -1,11 +1,8 @@
 import { equalBytes, grantIdOf, toHex } from '#crypto';
 import { GRANT_LIFETIME_MS_MAX } from '../bounds.ts';
-import type { GrantCreateBody } from '../body.ts';
-import { ENTRY } from '../entry.ts';
-import type { Grant, GrantRequest } from '../entry.ts';
 import { epochAt, grantThresholdLeast } from '../membership.ts';
-import { readGrant, readOpenRequest, readPerson, readRequest } from '../readers.ts';
-import { CONSORTIUM, stateKeys } from '../state-keys.ts';
+import { CONSORTIUM, readGrant, readOpenRequest, readPerson, readRequest, STATE } from '../schema/index.ts';
+import type { Grant, GrantCreateBody, GrantRequest } from '../schema/index.ts';
 import {
   append,
   isPatientOrCustodian,
@@ -18,11 +15,11 @@ import {
 import type { Rule, Run } from './rule.ts';
 
 function putRequest({ state }: Run, request: GrantRequest): void {
-  state.put(stateKeys.request(request.id), ENTRY.request.encode(request));
+  STATE.request.write(state, request.id, request);
 }
 
 /** Asks the patient or a custodian; one open request for a patient at a time, so that nobody can be flooded. */
-export const requestGrant: Rule<'grant.request'> = (run, { body }) => {
+const requestGrant: Rule<'grant.request'> = (run, { body }) => {
   const { state, sender, hash, context } = run;
   requirePatient(run, body.patient);
   require(isPatientOrCustodian(run, body.patient, body.to), 'recipient-not-allowed');
@@ -37,7 +34,7 @@ export const requestGrant: Rule<'grant.request'> = (run, { body }) => {
     height: context.height,
     timeMs: context.timeMs,
   });
-  state.put(stateKeys.openRequest(body.patient, sender.id), hash);
+  STATE.openRequest.write(state, body.patient, sender.id, hash);
   append(state, 'requests-of', body.patient, hash);
   append(state, 'requests-to', body.to, hash);
   append(state, 'requests-from', sender.id, hash);
@@ -45,7 +42,7 @@ export const requestGrant: Rule<'grant.request'> = (run, { body }) => {
 };
 
 /** By whom it was sent to, the patient or her guardian. */
-export const refuseGrant: Rule<'grant.refuse'> = (run, { body }) => {
+const refuseGrant: Rule<'grant.refuse'> = (run, { body }) => {
   const { sender } = run;
   const request = openRequestOf(run, body.request);
   require(equalBytes(sender.id, request.to) ||
@@ -67,11 +64,11 @@ function openRequestOf({ state }: Run, id: Uint8Array): GrantRequest {
 
 function closeRequest(run: Run, request: GrantRequest): void {
   putRequest(run, request);
-  run.state.remove(stateKeys.openRequest(request.patient, request.from));
+  run.state.remove(STATE.openRequest.key(request.patient, request.from));
 }
 
 /** A delegation under a hidden condition (SCHEME 5). What it opens only the delegate can read. */
-export const createGrant: Rule<'grant.create'> = (run, { body }) => {
+const createGrant: Rule<'grant.create'> = (run, { body }) => {
   const { state, sender, context } = run;
   requirePatient(run, body.patient);
   requirePatientOrCustodian(run, body.patient);
@@ -85,7 +82,7 @@ export const createGrant: Rule<'grant.create'> = (run, { body }) => {
     require(equalBytes(request.from, body.delegate), 'delegate-not-allowed');
     closeRequest(run, { ...request, status: 'granted', grant: id });
   }
-  const grant: Grant = {
+  const grant = {
     ...body,
     shares: body.shares.map(({ node, box }) => ({ node, boxes: [box] })),
     dealers: [],
@@ -98,7 +95,7 @@ export const createGrant: Rule<'grant.create'> = (run, { body }) => {
     revokedHeight: null,
     revokedBy: null,
   };
-  state.put(stateKeys.grant(id), ENTRY.grant.encode(grant));
+  STATE.grant.write(state, id, grant);
   append(state, 'grants-of', body.patient, id);
   append(state, 'held', CONSORTIUM, id);
   append(state, 'grants-to', body.delegate, id);
@@ -146,7 +143,7 @@ export function hasShareForEach(
 }
 
 /** By the issuer, even one who is no custodian any more, by the patient, or by an active custodian. */
-export const revokeGrant: Rule<'grant.revoke'> = (run, { body }) => {
+const revokeGrant: Rule<'grant.revoke'> = (run, { body }) => {
   const { state, sender, context } = run;
   const grant = readGrant(state.get, body.grant);
   if (grant === undefined) refuse('grant-unknown', { grant: toHex(body.grant) });
@@ -155,10 +152,17 @@ export const revokeGrant: Rule<'grant.revoke'> = (run, { body }) => {
   require(mayRevoke, 'not-permitted');
   require(grant.revokedHeight === null, 'grant-revoked', { height: grant.revokedHeight });
   const revoked: Grant = { ...grant, revokedHeight: context.height, revokedBy: sender.id };
-  state.put(stateKeys.grant(grant.id), ENTRY.grant.encode(revoked));
+  STATE.grant.write(state, grant.id, revoked);
   return {
     patient: grant.patient,
     persons: [grant.delegate, grant.issuer],
     audit: { subject: grant.delegate, grant: grant.id },
   };
+};
+
+export const GRANT_RULES = {
+  'grant.request': requestGrant,
+  'grant.refuse': refuseGrant,
+  'grant.create': createGrant,
+  'grant.revoke': revokeGrant,
 };

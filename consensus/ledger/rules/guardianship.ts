@@ -1,11 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { GUARDIANS_MAX, GUARDIANSHIP_LIFETIME_MS_MAX } from '../bounds.ts';
-import type { GuardianBody } from '../person-body.ts';
-import { ENTRY } from '../entry.ts';
-import type { Person } from '../entry.ts';
-import type { Guardianship } from '../person-entry.ts';
-import { readGuardianships, readPerson } from '../readers.ts';
-import { stateKeys } from '../state-keys.ts';
+import { readGuardianships, readPerson, STATE } from '../schema/index.ts';
+import type { GuardianBody, Guardianship, Person } from '../schema/index.ts';
 import { append, isInOffice, refuse, require, requirePatient } from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
 
@@ -13,7 +9,7 @@ import type { Outcome, Rule, Run } from './rule.ts';
  * Proposed by an administrator of the patient's home, for minors and in incapacity. A guardian is a person who is
  * registered as a patient, of whatever institution, so that no role of its own tells who is one.
  */
-export const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
+const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
   const { state, sender, context } = run;
   patientOfOwnInstitution(run, body.patient);
   requireGuardian(run, body);
@@ -39,7 +35,7 @@ export const createGuardianship: Rule<'guardianship.create'> = (run, { body }) =
 };
 
 /** The second administrator: from now on the guardian acts for the patient. */
-export const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
+const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
   const { sender, context } = run;
   patientOfOwnInstitution(run, body.patient);
   const guardianship = guardianshipOf(run, body);
@@ -58,7 +54,7 @@ export const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body })
 };
 
 /** By the guardian or one administrator of the home; by the patient while it is only proposed. */
-export const endGuardianship: Rule<'guardianship.end'> = (run, { body }) => {
+const endGuardianship: Rule<'guardianship.end'> = (run, { body }) => {
   const { sender, context } = run;
   const guardianship = guardianshipOf(run, body);
   require(guardianship.status !== 'ended', 'wrong-status', { status: guardianship.status });
@@ -103,9 +99,15 @@ function put({ state }: Run, body: GuardianBody, guardianship: Guardianship): vo
     ({ guardian }) => !equalBytes(guardian, body.guardian),
   );
   const guardianships = [...others, guardianship];
-  state.put(stateKeys.guardians(body.patient), ENTRY.guardians.encode({ guardianships }));
+  STATE.guardians.write(state, body.patient, { guardianships });
 }
 
 function outcome({ patient, guardian }: GuardianBody): Outcome {
   return { patient, persons: [patient, guardian], audit: { subject: guardian } };
 }
+
+export const GUARDIANSHIP_RULES = {
+  'guardianship.create': createGuardianship,
+  'guardianship.confirm': confirmGuardianship,
+  'guardianship.end': endGuardianship,
+};

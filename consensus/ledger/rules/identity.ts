@@ -1,7 +1,5 @@
 import { concatBytes, DOMAIN, verifyTagged } from '#crypto';
-import { ENTRY } from '../entry.ts';
-import { readIdentityKey, readInstitution } from '../readers.ts';
-import { stateKeys } from '../state-keys.ts';
+import { readIdentityKey, readInstitution, STATE } from '../schema/index.ts';
 import { require } from './rule.ts';
 import type { Rule } from './rule.ts';
 
@@ -15,10 +13,7 @@ export function identityKeyBytes(
 }
 
 /** By an administrator, once for good: with a second key the same person would have two tags and not be found. */
-export const publishIdentityKey: Rule<'identity.publish'> = (
-  { backend, state, sender, context },
-  { body },
-) => {
+const publishIdentityKey: Rule<'identity.publish'> = ({ backend, state, sender, context }, { body }) => {
   const { publicKey, signature } = body;
   require(readIdentityKey(state.get, sender.home) === undefined, 'identity-key-exists');
   const validatorKey = readInstitution(state.get, sender.home)?.validatorKey;
@@ -29,6 +24,10 @@ export const publishIdentityKey: Rule<'identity.publish'> = (
     verifyTagged(backend, DOMAIN.identityKey, said, signature, validatorKey);
   require(isOwn, 'identity-key-invalid');
   const entry = { publicKey, height: context.height };
-  state.put(stateKeys.identityKey(sender.home), ENTRY.identityKey.encode(entry));
+  STATE.identityKey.write(state, sender.home, entry);
   return { patient: null, audit: null };
+};
+
+export const IDENTITY_RULES = {
+  'identity.publish': publishIdentityKey,
 };

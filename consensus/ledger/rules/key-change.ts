@@ -1,11 +1,8 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import type { PublicKeys } from '#crypto';
 import { KEY_CHANGES_MAX, RECOVERY_WINDOW_MS } from '../bounds.ts';
-import { ENTRY } from '../entry.ts';
-import type { Person } from '../entry.ts';
-import type { Recovery } from '../person-entry.ts';
-import { readCustodians, readFormerKeys, readPerson, readRecovery } from '../readers.ts';
-import { stateKeys } from '../state-keys.ts';
+import { readCustodians, readFormerKeys, readPerson, readRecovery, STATE } from '../schema/index.ts';
+import type { Person, Recovery } from '../schema/index.ts';
 import { putPerson } from './person.ts';
 import { includesId, isInOffice, isPatientOrGuardian, refuse, require } from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
@@ -14,7 +11,7 @@ import type { Outcome, Rule, Run } from './rule.ts';
  * New keys under the old id: the id names the person from the first registration on, the keys are what the state says.
  * Who still can sign needs no recovery, so an open one is over.
  */
-export const rotateKeys: Rule<'person.rotate-keys'> = (run, { body }) => {
+const rotateKeys: Rule<'person.rotate-keys'> = (run, { body }) => {
   const { state, sender } = run;
   requireFreshKeys(run, sender, body.keys);
   const recovery = readRecovery(state.get, sender.id);
@@ -24,7 +21,7 @@ export const rotateKeys: Rule<'person.rotate-keys'> = (run, { body }) => {
 };
 
 /** By an administrator of the home, for who lost the keys. Nothing changes yet: the person can object. */
-export const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
+const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
   const { state, sender, context } = run;
   const person = personOf(run, body.person);
   require(equalBytes(person.home, sender.home), 'other-institution');
@@ -46,7 +43,7 @@ export const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
 };
 
 /** The person herself, her guardian, a doctor in charge of her, or any administrator of the home; until it is finished. */
-export const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
+const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
   const { state, sender } = run;
   const person = personOf(run, body.person);
   const recovery = openRecoveryOf(run, person);
@@ -60,7 +57,7 @@ export const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
 };
 
 /** By a second administrator, once the window has passed in block time. */
-export const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
+const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
   const { sender, context } = run;
   const person = personOf(run, body.person);
   require(equalBytes(person.home, sender.home), 'other-institution');
@@ -90,7 +87,7 @@ function openRecoveryOf({ state }: Run, person: Person): Recovery {
 }
 
 function putRecovery({ state }: Run, recovery: Recovery): void {
-  state.put(stateKeys.recovery(recovery.person), ENTRY.recovery.encode(recovery));
+  STATE.recovery.write(state, recovery.person, recovery);
 }
 
 function close(run: Run, recovery: Recovery, status: 'vetoed' | 'finished'): void {
@@ -111,7 +108,7 @@ function requireFreshKeys({ state }: Run, person: Person, keys: PublicKeys): voi
 function replaceKeys({ state, context }: Run, person: Person, keys: PublicKeys): void {
   const { sign, delegate } = person.keys;
   const former = [...readFormerKeys(state.get, person.id), { sign, delegate, untilHeight: context.height }];
-  state.put(stateKeys.keyHistory(person.id), ENTRY.keyHistory.encode({ former }));
+  STATE.keyHistory.write(state, person.id, { former });
   putPerson(state, { ...person, keys });
 }
 
@@ -123,3 +120,10 @@ function outcome({ state }: Run, person: Person): Outcome {
     audit: isPatient ? { subject: person.id } : null,
   };
 }
+
+export const KEY_CHANGE_RULES = {
+  'person.rotate-keys': rotateKeys,
+  'recovery.start': startRecovery,
+  'recovery.veto': vetoRecovery,
+  'recovery.finish': finishRecovery,
+};

@@ -1,9 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
-import type { KeyringBody } from '../body.ts';
-import { ENTRY } from '../entry.ts';
-import { readKitSerial, readPerson } from '../readers.ts';
-import { stateKeys } from '../state-keys.ts';
-import type { KeyringPlace } from '../state-keys.ts';
+import { readKitSerial, readPerson, STATE } from '../schema/index.ts';
+import type { KeyringBody, KeyringPlace } from '../schema/index.ts';
 import {
   allDistinct,
   isPatientOrCustodian,
@@ -18,7 +15,7 @@ import type { Rule, Run } from './rule.ts';
  * only the recipients see. An entry replaces the one in its place, and places go by who seals: nobody writes over what a
  * recipient sealed to himself, and no custodian over what the patient sealed.
  */
-export const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
+const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
   const { state, sender, context } = run;
   requirePatient(run, body.patient);
   requirePatientOrCustodian(run, body.patient);
@@ -32,10 +29,12 @@ export const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
   renewKits(run, body);
   for (const { recipient, box } of body.entries) {
     const place = placeOf(sender.id, body.patient, recipient);
-    state.put(
-      stateKeys.keyring(body.patient, recipient, place),
-      ENTRY.keyring.encode({ box, by: sender.id, kitSerial: body.kitSerial ?? null, height: context.height }),
-    );
+    STATE.keyring.write(state, body.patient, recipient, place, {
+      box,
+      by: sender.id,
+      kitSerial: body.kitSerial ?? null,
+      height: context.height,
+    });
   }
   return { patient: body.patient, persons: recipients, audit: {} };
 };
@@ -54,8 +53,8 @@ function renewKits({ state, context }: Run, { patient, kitSerial }: KeyringBody)
     given: kitSerial,
   });
   if (kitSerial === current) return;
-  state.put(stateKeys.kits(patient), ENTRY.kits.encode({ serial: kitSerial }));
-  state.put(stateKeys.kitSince(patient, kitSerial), ENTRY.height.encode({ height: context.height }));
+  STATE.kits.write(state, patient, { serial: kitSerial });
+  STATE.kitSince.write(state, patient, kitSerial, { height: context.height });
 }
 
 function mayHoldKeys(run: Run, patient: Uint8Array, recipient: Uint8Array): boolean {
@@ -64,3 +63,7 @@ function mayHoldKeys(run: Run, patient: Uint8Array, recipient: Uint8Array): bool
   if (holder.role !== 'device') return isPatientOrCustodian(run, patient, recipient);
   return holder.owner !== null && equalBytes(holder.owner, patient);
 }
+
+export const KEYRING_RULES = {
+  'keyring.update': updateKeyring,
+};

@@ -1,23 +1,23 @@
 import { compareBytes, equalBytes, personIdOf, toHex } from '#crypto';
 import { quorum } from '../../block.ts';
 import { ADMISSION_LIFETIME_MS_MAX, INSTITUTIONS_MAX, MEMBERS_MIN, SEATS_MAX } from '../bounds.ts';
-import { ENTRY } from '../entry.ts';
+import { applicantId, applicantOf, CHANGE_DELAY_HEIGHTS, epochAt, readSchedule } from '../membership.ts';
+import type { Overlay } from '../overlay.ts';
 import {
-  applicantId,
-  applicantOf,
-  CHANGE_DELAY_HEIGHTS,
-  epochAt,
+  CONSORTIUM,
   readApplicant,
+  readCount,
+  readInstitution,
+  readPerson,
   readProposal,
   readProposalAbout,
-  readSchedule,
-} from '../membership.ts';
-import type { Applicant } from '../membership-body.ts';
-import type { Epoch, EpochMember, Proposal } from '../membership-entry.ts';
-import type { Overlay } from '../overlay.ts';
-import { readCount, readInstitution, readPerson, readReshared } from '../readers.ts';
-import { readRulesProposal, RULES } from '../rule-versions.ts';
-import { CONSORTIUM, stateKeys } from '../state-keys.ts';
+  readReshared,
+  readRulesProposal,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
+import type { Applicant, Epoch, EpochMember, Proposal } from '../schema/index.ts';
+import type { Given } from '../shape.ts';
 import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
 import { firstAdministrator, putPerson } from './person.ts';
 import { voteOnRules } from './rule-versions.ts';
@@ -28,19 +28,19 @@ import type { Outcome, Rule, Run } from './rule.ts';
 const OUTCOME: Outcome = { patient: null, audit: null };
 
 /** An institution joins when enough members agree; that it wants to, and holds its keys, `verifyTransaction` checked. */
-export const proposeAdmission: Rule<'membership.admit'> = (run, { body }) => {
+const proposeAdmission: Rule<'membership.admit'> = (run, { body }) => {
   const applicant = applicantOf(body);
   const institution = applicantId(applicant);
   requireNewInstitution(run.state, institution);
   requireNewAdministrators(run.state, applicant);
   requireGood(run, applicant);
   propose(run, 'admit', institution, body.fromHeight);
-  run.state.put(stateKeys.applicant(run.hash), ENTRY.applicant.encode(applicant));
+  STATE.applicant.write(run.state, run.hash, applicant);
   return OUTCOME;
 };
 
 /** A member leaves, or is made to: the same act, and its own two administrators may be among those who agree. */
-export const proposeRemoval: Rule<'membership.remove'> = (run, { body }) => {
+const proposeRemoval: Rule<'membership.remove'> = (run, { body }) => {
   const { state, context } = run;
   const { members } = epochAt(state.get, context.height);
   requireMember(members, body.institution);
@@ -50,7 +50,7 @@ export const proposeRemoval: Rule<'membership.remove'> = (run, { body }) => {
 };
 
 /** The second administrator of an institution makes its voice count; the voice that completes the majority decides. */
-export const voteOnProposal: Rule<'membership.vote'> = (run, { body }) => {
+const voteOnProposal: Rule<'membership.vote'> = (run, { body }) => {
   const { state } = run;
   const aboutRules = readRulesProposal(state.get, body.proposal);
   if (aboutRules !== undefined) return voteOnRules(run, aboutRules);
@@ -72,12 +72,12 @@ function propose(run: Run, kind: Proposal['kind'], institution: Uint8Array, from
   const before = readProposalAbout(state.get, institution, sender.home);
   require(isOver(before, context.timeMs), 'proposal-open', { proposal: before ? toHex(before.id) : null });
   putProposal(state, { ...ballot, kind, institution });
-  state.put(stateKeys.proposalAbout(institution, sender.home), ballot.id);
+  STATE.proposalAbout.write(state, institution, sender.home, ballot.id);
   append(state, 'proposals', CONSORTIUM, ballot.id);
 }
 
 function putProposal(state: Overlay, proposal: Proposal): void {
-  state.put(stateKeys.proposal(proposal.id), ENTRY.proposal.encode(proposal));
+  STATE.proposal.write(state, proposal.id, proposal);
 }
 
 /**
@@ -112,11 +112,11 @@ function admitted(run: Run, proposal: Proposal, last: Epoch, fromHeight: number)
   const id = proposal.institution;
   append(state, 'institutions', CONSORTIUM, id);
   const entry = { ...shown, id, index, fromHeight, untilHeight: null };
-  state.put(stateKeys.institution(id), ENTRY.institution.encode(entry));
+  STATE.institution.write(state, id, entry);
   for (const keys of administrators) {
     const administrator = firstAdministrator(id, keys, context.height);
     putPerson(state, administrator);
-    state.put(stateKeys.nonce(administrator.id), ENTRY.count.encode({ count: 1 }));
+    STATE.nonce.write(state, administrator.id, { count: 1 });
   }
   const member = { id, validatorKey: applicant.validatorKey, index };
   return [...last.members, member].toSorted((a, b) => compareBytes(a.id, b.id));
@@ -129,13 +129,13 @@ function removed(run: Run, proposal: Proposal, last: Epoch, untilHeight: number)
   requireMoved(run, last);
   const leaver = readInstitution(state.get, proposal.institution);
   if (leaver === undefined) refuse('institution-unknown', { institution: toHex(proposal.institution) });
-  state.put(stateKeys.institution(leaver.id), ENTRY.institution.encode({ ...leaver, untilHeight }));
+  STATE.institution.write(state, leaver.id, { ...leaver, untilHeight });
   return last.members.filter(({ id }) => !equalBytes(id, leaver.id));
 }
 
 function putEpoch(state: Overlay, epoch: Epoch, before: Epoch): void {
-  state.put(stateKeys.epoch(epoch.number), ENTRY.epoch.encode(epoch));
-  state.put(stateKeys.schedule(), ENTRY.schedule.encode({ last: epoch, before }));
+  STATE.epoch.write(state, epoch.number, epoch);
+  STATE.schedule.write(state, { last: epoch, before });
 }
 
 /** Who began with four or more never falls below four; a smaller one (a trial) never below what it began with. */
@@ -168,14 +168,20 @@ function requireNewInstitution({ get }: Overlay, institution: Uint8Array): void 
 }
 
 /** What the applicant signed is neither over nor good for ever. */
-function requireGood({ context }: Run, { expiresAtMs }: Applicant): void {
+function requireGood({ context }: Run, { expiresAtMs }: Given<Applicant>): void {
   const latest = context.timeMs + ADMISSION_LIFETIME_MS_MAX;
   require(context.timeMs < expiresAtMs && expiresAtMs <= latest, 'expiry-wrong', { expiresAtMs, latest });
 }
 
 /** One human holds one office: an administrator of the applicant is nobody yet, and named once. */
-function requireNewAdministrators(state: Overlay, { administrators }: Applicant): void {
+function requireNewAdministrators(state: Overlay, { administrators }: Given<Applicant>): void {
   const ids = administrators.map((keys) => personIdOf(keys));
   require(allDistinct(ids), 'duplicate');
   for (const id of ids) require(readPerson(state.get, id) === undefined, 'already-registered');
 }
+
+export const MEMBERSHIP_RULES = {
+  'membership.admit': proposeAdmission,
+  'membership.remove': proposeRemoval,
+  'membership.vote': voteOnProposal,
+};

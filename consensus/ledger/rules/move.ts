@@ -1,9 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { MOVE_WINDOW_MS } from '../bounds.ts';
-import { ENTRY } from '../entry.ts';
 import { isMemberAt } from '../membership.ts';
-import { readCustodians, readInstitution, readMove, readRecovery } from '../readers.ts';
-import { stateKeys } from '../state-keys.ts';
+import { readCustodians, readInstitution, readMove, readRecovery, STATE } from '../schema/index.ts';
 import { dropIdentifiers, identify, putPerson } from './person.ts';
 import { append, refuse, require, requirePatient, requirePatientOrGuardian } from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
@@ -12,7 +10,7 @@ import type { Outcome, Rule, Run } from './rule.ts';
  * The patient's side asks a member to be her home; the newest wish counts, and one for her present home takes it back.
  * Nothing follows before that institution receives her.
  */
-export const moveHome: Rule<'person.move'> = (run, { body }) => {
+const moveHome: Rule<'person.move'> = (run, { body }) => {
   const { state, context } = run;
   const patient = requirePatient(run, body.patient);
   requirePatientOrGuardian(run, body.patient);
@@ -20,7 +18,7 @@ export const moveHome: Rule<'person.move'> = (run, { body }) => {
   const before = readMove(state.get, patient.id);
   if (equalBytes(body.home, patient.home)) {
     require(before !== undefined, 'move-unknown');
-    state.remove(stateKeys.move(patient.id));
+    state.remove(STATE.move.key(patient.id));
     return outcome(run, patient.id);
   }
   const institution = toHex(body.home);
@@ -33,7 +31,7 @@ export const moveHome: Rule<'person.move'> = (run, { body }) => {
     height: context.height,
     receiveFromMs: context.timeMs + MOVE_WINDOW_MS,
   };
-  state.put(stateKeys.move(patient.id), ENTRY.move.encode(move));
+  STATE.move.write(state, patient.id, move);
   append(state, 'moves-to', body.home, patient.id);
   return outcome(run, patient.id);
 };
@@ -42,7 +40,7 @@ export const moveHome: Rule<'person.move'> = (run, { body }) => {
  * By an administrator of the institution that she asked, whose patient she is from this block on. Her former home has
  * had time to suspend her, whose key may be in other hands, or to recover her; one that belongs no more has no say.
  */
-export const receivePerson: Rule<'person.receive'> = (run, { body }) => {
+const receivePerson: Rule<'person.receive'> = (run, { body }) => {
   const { state, sender, context } = run;
   const found = readMove(state.get, body.person);
   if (found === undefined) refuse('move-unknown');
@@ -63,7 +61,7 @@ export const receivePerson: Rule<'person.receive'> = (run, { body }) => {
     reason: null,
   };
   if (body.identifiers.length > 0) identify(run, moved, body.identifiers);
-  state.remove(stateKeys.move(patient.id));
+  state.remove(STATE.move.key(patient.id));
   putPerson(state, moved);
   return outcome(run, patient.id);
 };
@@ -78,3 +76,8 @@ function outcome({ state }: Run, patient: Uint8Array): Outcome {
   const persons = [patient, ...readCustodians(state.get, patient)];
   return { patient, persons, audit: { subject: patient } };
 }
+
+export const MOVE_RULES = {
+  'person.move': moveHome,
+  'person.receive': receivePerson,
+};

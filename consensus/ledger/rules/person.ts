@@ -1,10 +1,6 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import type { PublicKeys } from '#crypto';
-import { ENTRY } from '../entry.ts';
-import type { Person, PersonStatus } from '../entry.ts';
 import { isMemberAt } from '../membership.ts';
-import { readIdentified, readIdentifiers, readInstitution, readPerson } from '../readers.ts';
-import { stateKeys } from '../state-keys.ts';
 import {
   allDistinct,
   append,
@@ -18,11 +14,12 @@ import {
 } from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
 import { approvalsNeeded } from '../approvals.ts';
-import type { DecisionBody } from '../body.ts';
 import type { Overlay } from '../overlay.ts';
+import { readIdentified, readIdentifiers, readInstitution, readPerson, STATE } from '../schema/index.ts';
+import type { DecisionBody, Person, PersonStatus } from '../schema/index.ts';
 
 export function putPerson(state: Overlay, person: Person): void {
-  state.put(stateKeys.person(person.id), ENTRY.person.encode(person));
+  STATE.person.write(state, person.id, person);
 }
 
 /** One whom an institution brings along when it begins or joins: active, and registration counts as done. */
@@ -44,7 +41,7 @@ export function firstAdministrator(home: Uint8Array, keys: PublicKeys, height: n
 }
 
 /** Anyone may apply, once; the applicant can do nothing until the home institution approves. */
-export const register: Rule<'person.register'> = ({ state, sender, context }, { body }) => {
+const register: Rule<'person.register'> = ({ state, sender, context }, { body }) => {
   require(readInstitution(state.get, body.home) !== undefined, 'institution-unknown', {
     institution: toHex(body.home),
   });
@@ -56,7 +53,7 @@ export const register: Rule<'person.register'> = ({ state, sender, context }, { 
   return outcome(sender, sender.id);
 };
 
-export const approve: Rule<'person.approve'> = (run, { body }) => {
+const approve: Rule<'person.approve'> = (run, { body }) => {
   const person = personOfOwnInstitution(run, body, ['pending']);
   if (body.identifiers !== undefined) identify(run, person, body.identifiers);
   return addApproval(run, person, body);
@@ -74,22 +71,22 @@ export function identify(
     const known = readIdentified(state.get, person.home, identifier);
     require(known === undefined, 'identifier-taken', { person: known === undefined ? null : toHex(known) });
   }
-  for (const identifier of identifiers) state.put(stateKeys.identifier(person.home, identifier), person.id);
-  state.put(stateKeys.identifiersOf(person.id), ENTRY.identifiers.encode({ ids: [...identifiers] }));
+  for (const identifier of identifiers) STATE.identifier.write(state, person.home, identifier, person.id);
+  STATE.identifiersOf.write(state, person.id, { ids: [...identifiers] });
 }
 
-export const reinstate: Rule<'person.reinstate'> = (run, { body }) => {
+const reinstate: Rule<'person.reinstate'> = (run, { body }) => {
   const person = personOfOwnInstitution(run, body, ['suspended']);
   return addApproval(run, person, body);
 };
 
-export const refusePerson: Rule<'person.refuse'> = (run, { body }) => {
+const refusePerson: Rule<'person.refuse'> = (run, { body }) => {
   const person = personOfOwnInstitution(run, body, ['pending']);
   return decide(run, person, body, 'refused', person.approvals);
 };
 
 /** One administrator is enough to take rights away. */
-export const suspend: Rule<'person.suspend'> = (run, { body }) => {
+const suspend: Rule<'person.suspend'> = (run, { body }) => {
   const person = personOfOwnInstitution(run, body, ['active']);
   return decide(run, person, body, 'suspended', []);
 };
@@ -98,12 +95,12 @@ export const suspend: Rule<'person.suspend'> = (run, { body }) => {
  * A patient who leaves for good, by herself or a guardian. What is left of her here are pseudonyms, links and hashes;
  * nodes delete all that these name, her records included, whether each was erased by itself before or not.
  */
-export const erasePerson: Rule<'person.erase'> = (run, { body }) => {
+const erasePerson: Rule<'person.erase'> = (run, { body }) => {
   const patient = requirePatient(run, body.patient);
   requirePatientOrGuardian(run, body.patient);
   const { state } = run;
   dropIdentifiers(state, patient);
-  state.remove(stateKeys.move(patient.id));
+  state.remove(STATE.move.key(patient.id));
   putPerson(state, { ...patient, status: 'revoked', decidedHeight: run.context.height });
   return { patient: patient.id, audit: {} };
 };
@@ -111,8 +108,8 @@ export const erasePerson: Rule<'person.erase'> = (run, { body }) => {
 /** The tags of her identity at her home leave the state. */
 export function dropIdentifiers(state: Overlay, patient: Person): void {
   for (const identifier of readIdentifiers(state.get, patient.id))
-    state.remove(stateKeys.identifier(patient.home, identifier));
-  state.remove(stateKeys.identifiersOf(patient.id));
+    state.remove(STATE.identifier.key(patient.home, identifier));
+  state.remove(STATE.identifiersOf.key(patient.id));
 }
 
 function personOfOwnInstitution(
@@ -172,3 +169,12 @@ function outcome(person: Person, subject: Uint8Array): Outcome {
     audit: isPatient ? { subject } : null,
   };
 }
+
+export const PERSON_RULES = {
+  'person.register': register,
+  'person.approve': approve,
+  'person.refuse': refusePerson,
+  'person.suspend': suspend,
+  'person.reinstate': reinstate,
+  'person.erase': erasePerson,
+};

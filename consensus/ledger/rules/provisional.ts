@@ -1,10 +1,7 @@
 import { equalBytes, SEARCH_TAG_BYTES, toHex } from '#crypto';
 import { PROVISIONAL_RECORDS_MAX } from '../bounds.ts';
-import type { AnchorBody, ReplacedRecord } from '../body.ts';
-import { ENTRY } from '../entry.ts';
-import { readIndex, readProvisional, readRecord } from '../readers.ts';
-import { RULES } from '../rule-versions.ts';
-import { stateKeys } from '../state-keys.ts';
+import { readIndex, readProvisional, readRecord, RULES, STATE } from '../schema/index.ts';
+import type { AnchorBody, ReplacedRecord } from '../schema/index.ts';
 import { allDistinct, require } from './rule.ts';
 import type { Run } from './rule.ts';
 
@@ -21,13 +18,12 @@ export function settleProvisional(run: Run, body: AnchorBody, next: number): voi
     require(rules >= RULES.provisionalRecords, 'rules-not-in-force', { since: RULES.provisionalRecords });
   const before = readProvisional(state.get, patient, sender.id);
   const from = before.from ?? next;
-  const place = stateKeys.provisional(patient, sender.id);
   if (provisional) {
     require(sender.role === 'device', 'role-not-allowed', { role: sender.role });
     require(records.every(isReplaceable), 'provisional-wrong', { field: 'records' });
     const standing = next + records.length - from;
     require(standing <= PROVISIONAL_RECORDS_MAX, 'provisional-wrong', { max: PROVISIONAL_RECORDS_MAX });
-    if (before.from === null) state.put(place, ENTRY.provisional.encode({ ...before, from }));
+    if (before.from === null) STATE.provisional.write(state, patient, sender.id, { ...before, from });
     return;
   }
   // As many as stand there, each once and each of them: so these are all.
@@ -38,7 +34,7 @@ export function settleProvisional(run: Run, body: AnchorBody, next: number): voi
   for (const one of replaces) remove(run, patient, one, from);
   if (standing === 0) return;
   const replaced = before.replaced + replaces.length;
-  state.put(place, ENTRY.provisional.encode({ from: null, replaced }));
+  STATE.provisional.write(state, patient, sender.id, { from: null, replaced });
 }
 
 /** One entry in the index, so that it can be named; and no version of another, which would hang in the air. */
@@ -61,7 +57,7 @@ function remove(
     indexed !== undefined &&
     equalBytes(indexed, record);
   require(isProvisional, 'provisional-wrong', { record: toHex(record) });
-  state.remove(stateKeys.index(patient, sender.id, tag));
+  state.remove(STATE.index.key(patient, sender.id, tag));
   // What somebody else has amended or erased says so for good.
-  if (entry.amendedBy === null && entry.erasedHeight === null) state.remove(stateKeys.record(record));
+  if (entry.amendedBy === null && entry.erasedHeight === null) state.remove(STATE.record.key(record));
 }

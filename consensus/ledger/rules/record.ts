@@ -1,14 +1,19 @@
 import { equalBytes, SHORT_TAG_BYTES, toHex } from '#crypto';
 import { faultBound } from '../../block.ts';
 import { KIT_GRACE_HEIGHTS, WRITERS_MAX } from '../bounds.ts';
-import type { AnchorBody } from '../body.ts';
-import { ENTRY } from '../entry.ts';
-import type { RecordEntry } from '../entry.ts';
 import { epochAt } from '../membership.ts';
-import { readKitSerial, readKitSince, readNextSequence, readRecord, readWriters } from '../readers.ts';
 import { anchoredIn } from '../receipt.ts';
-import { RULES } from '../rule-versions.ts';
-import { stateKeys } from '../state-keys.ts';
+import {
+  readKitSerial,
+  readKitSince,
+  readNextSequence,
+  readRecord,
+  readWordsSince,
+  readWriters,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
+import type { AnchorBody, RecordEntry } from '../schema/index.ts';
 import { settleProvisional } from './provisional.ts';
 import {
   allDistinct,
@@ -26,7 +31,7 @@ import type { Rule, Run } from './rule.ts';
  * be hidden; each whole tag becomes an index entry under the sender, so that no lane can be occupied by another (SCHEME 6).
  * That the receipts are true `verifyTransaction` has checked; here they must be of enough present members.
  */
-export const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
+const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   const { sender } = run;
   const { body } = transaction;
   requireReceipts(run, body);
@@ -45,7 +50,7 @@ export const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   const lastRecord = ids.at(-1);
   if (lastRecord !== undefined) {
     const lane = { next: first + ids.length, lastRecord };
-    run.state.put(stateKeys.lane(body.patient, sender.id), ENTRY.lane.encode(lane));
+    STATE.lane.write(run.state, body.patient, sender.id, lane);
   }
   return { patient: body.patient, audit: null };
 };
@@ -74,8 +79,8 @@ function requireKits({ state, context }: Run, { patient, kitSerial }: AnchorBody
 function noteShortTags({ rules, state, sender, context }: Run, { patient, records }: AnchorBody): void {
   if (!records.some(({ tags }) => tags.some(isShort))) return;
   require(rules >= RULES.wordsInAnchors, 'rules-not-in-force', { since: RULES.wordsInAnchors });
-  const place = stateKeys.wordsSince(patient, sender.id);
-  if (state.get(place) === undefined) state.put(place, ENTRY.height.encode({ height: context.height }));
+  if (readWordsSince(state.get, patient, sender.id) === undefined)
+    STATE.wordsSince.write(state, patient, sender.id, { height: context.height });
 }
 
 const isShort = (tag: Uint8Array): boolean => tag.length === SHORT_TAG_BYTES;
@@ -84,7 +89,7 @@ const isShort = (tag: Uint8Array): boolean => tag.length === SHORT_TAG_BYTES;
  * A tombstone. The entry stays, so that lanes, versions and proofs of searches stay whole; what it names is deleted
  * by every node and never served again.
  */
-export const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
+const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
   const { state, context } = run;
   requirePatient(run, body.patient);
   requirePatientOrGuardian(run, body.patient);
@@ -96,10 +101,8 @@ export const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
     requireNotErased(record);
     return record;
   });
-  for (const record of found) {
-    const erased = ENTRY.record.encode({ ...record, erasedHeight: context.height });
-    state.put(stateKeys.record(record.id), erased);
-  }
+  for (const record of found)
+    STATE.record.write(state, record.id, { ...record, erasedHeight: context.height });
   return {
     patient: body.patient,
     persons: found.map(({ writer }) => writer),
@@ -116,7 +119,7 @@ function addWriter({ state, sender }: Run, patient: Uint8Array): void {
   const writers = readWriters(state.get, patient);
   if (includesId(writers, sender.id)) return;
   require(writers.length < WRITERS_MAX, 'too-many-writers', { max: WRITERS_MAX });
-  state.put(stateKeys.writers(patient), ENTRY.writers.encode({ ids: [...writers, sender.id] }));
+  STATE.writers.write(state, patient, { ids: [...writers, sender.id] });
 }
 
 /** Gives the id. */
@@ -129,8 +132,7 @@ function anchor(
   const { recordId, header, sequence, previous, tags } = record;
   require(sequence === expected, 'sequence-wrong', { expected, given: sequence });
   // The facts of a refusal are made only for one: 64 records are 1,000 tags.
-  const own = stateKeys.record(recordId);
-  if (state.get(own) !== undefined) refuse('record-exists', { record: toHex(recordId) });
+  if (readRecord(state.get, recordId) !== undefined) refuse('record-exists', { record: toHex(recordId) });
   if (previous !== null) amend(state, patient, previous, recordId);
   const entry: RecordEntry = {
     id: recordId,
@@ -144,10 +146,10 @@ function anchor(
     height: context.height,
     timeMs: context.timeMs,
   };
-  state.put(own, ENTRY.record.encode(entry));
+  STATE.record.write(state, recordId, entry);
   for (const tag of tags) {
     if (isShort(tag)) continue;
-    const place = stateKeys.index(patient, sender.id, tag);
+    const place = STATE.index.key(patient, sender.id, tag);
     if (state.get(place) !== undefined) refuse('tag-taken', { tag: toHex(tag) });
     state.put(place, recordId);
   }
@@ -161,5 +163,10 @@ function amend(state: Run['state'], patient: Uint8Array, previous: Uint8Array, b
   require(equalBytes(old.patient, patient), 'other-patient');
   require(old.amendedBy === null, 'previous-amended', { record: toHex(previous) });
   requireNotErased(old);
-  state.put(stateKeys.record(previous), ENTRY.record.encode({ ...old, amendedBy: by }));
+  STATE.record.write(state, previous, { ...old, amendedBy: by });
 }
+
+export const RECORD_RULES = {
+  'record.anchor': anchorRecords,
+  'record.erase': eraseRecords,
+};

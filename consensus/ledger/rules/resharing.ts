@@ -1,8 +1,5 @@
 import { equalBytes, isSubDealingOf, joinCommitments, toHex } from '#crypto';
-import { ENTRY } from '../entry.ts';
 import { epochAt } from '../membership.ts';
-import type { Epoch } from '../membership-entry.ts';
-import { readDeal, readHeld, readInstitution, readReshared, readResharing } from '../readers.ts';
 import {
   commitmentsOf,
   isGrant,
@@ -12,9 +9,8 @@ import {
   isWindowOver,
   reshareThreshold,
 } from '../resharing.ts';
-import type { Held } from '../resharing.ts';
-import type { Deal, Resharing } from '../resharing-entry.ts';
-import { stateKeys } from '../state-keys.ts';
+import { readDeal, readHeld, readInstitution, readReshared, readResharing, STATE } from '../schema/index.ts';
+import type { Deal, Epoch, Held, Resharing } from '../schema/index.ts';
 import { depositKind, putDeposit } from './deposit.ts';
 import { hasShareForEach } from './grant.ts';
 import { allDistinct, append, includesId, refuse, require } from './rule.ts';
@@ -27,7 +23,7 @@ const OUTCOME: Outcome = { patient: null, audit: null };
  * A holder that still belongs shares its shares again among the members of the present epoch (SCHEME 7). That it shares
  * what it holds, and not something else, everybody sees by the constants; whether the boxes fit, their receivers say.
  */
-export const dealShares: Rule<'reshare.deal'> = (run, { body }) => {
+const dealShares: Rule<'reshare.deal'> = (run, { body }) => {
   const { backend, state, sender, context, hash: id } = run;
   const { held, epoch } = due(run, body);
   const institution = readInstitution(state.get, sender.id);
@@ -60,7 +56,7 @@ export const dealShares: Rule<'reshare.deal'> = (run, { body }) => {
  * A member says which deals it can use, as many as the threshold so far; a later word takes the place of its earlier
  * one. When enough members say the same, the holders change, all at once.
  */
-export const confirmDeals: Rule<'reshare.confirm'> = (run, { body }) => {
+const confirmDeals: Rule<'reshare.confirm'> = (run, { body }) => {
   const { state, sender, context } = run;
   const { held, epoch } = due(run, body);
   const known = readResharing(state.get, held.id);
@@ -87,12 +83,12 @@ export const confirmDeals: Rule<'reshare.confirm'> = (run, { body }) => {
  * A node says that all shares have moved to the members of the present epoch, as far as they can. So the ledger needs not
  * look at every grant that there ever was when the next member is to leave.
  */
-export const finishResharing: Rule<'reshare.finish'> = ({ state, sender, context }, { body }) => {
+const finishResharing: Rule<'reshare.finish'> = ({ state, sender, context }, { body }) => {
   const { number: epoch } = epochAt(state.get, context.height);
   require(body.epoch === epoch, 'reshare-not-due', { epoch });
   const nodes = readReshared(state.get, epoch);
   require(!includesId(nodes, sender.id), 'already-decided-by-sender');
-  state.put(stateKeys.reshared(), ENTRY.reshared.encode({ epoch, nodes: [...nodes, sender.id] }));
+  STATE.reshared.write(state, { epoch, nodes: [...nodes, sender.id] });
   return OUTCOME;
 };
 
@@ -141,11 +137,11 @@ function settle(run: Run, held: Held, epoch: Epoch, said: Resharing, chosen: rea
   };
   if (isGrant(held)) {
     const rekeys = held.rekeys.map(({ X }, j) => ({ X, commitments: joined[j] ?? [] }));
-    state.put(stateKeys.grant(held.id), ENTRY.grant.encode({ ...held, ...changed, rekeys }));
+    STATE.grant.write(state, held.id, { ...held, ...changed, rekeys });
   } else {
     putDeposit(run, depositKind(run, held), { ...held, ...changed, commitments: joined });
   }
-  state.remove(stateKeys.resharing(held.id));
+  state.remove(STATE.resharing.key(held.id));
   for (const id of said.deals) trim(run, id, chosen);
 }
 
@@ -163,9 +159,15 @@ function dealOf({ state }: Run, id: Uint8Array): Deal {
 }
 
 function putDeal({ state }: Run, deal: Deal): void {
-  state.put(stateKeys.deal(deal.id), ENTRY.deal.encode(deal));
+  STATE.deal.write(state, deal.id, deal);
 }
 
 function putResharing({ state }: Run, resharing: Resharing): void {
-  state.put(stateKeys.resharing(resharing.owner), ENTRY.resharing.encode(resharing));
+  STATE.resharing.write(state, resharing.owner, resharing);
 }
+
+export const RESHARING_RULES = {
+  'reshare.deal': dealShares,
+  'reshare.confirm': confirmDeals,
+  'reshare.finish': finishResharing,
+};

@@ -1,9 +1,7 @@
 import { toHex } from '#crypto';
-import { ENTRY } from '../entry.ts';
 import { CHANGE_DELAY_HEIGHTS } from '../membership.ts';
-import { readRuleChange, readRulesProposal } from '../rule-versions.ts';
-import type { RulesProposal } from '../rule-versions-entry.ts';
-import { CONSORTIUM, stateKeys } from '../state-keys.ts';
+import { CONSORTIUM, readRuleChange, readRulesProposal, STATE } from '../schema/index.ts';
+import type { RulesProposal } from '../schema/index.ts';
 import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
 import { append, require } from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
@@ -15,16 +13,15 @@ const OUTCOME: Outcome = { patient: null, audit: null };
  * The members are asked for a newer version of the rules, one open proposal an institution. That their programs know it
  * no ledger can see: nodes ask each other, and take the proposal into a block when they do.
  */
-export const proposeRules: Rule<'rules.propose'> = (run, { body }) => {
+const proposeRules: Rule<'rules.propose'> = (run, { body }) => {
   const { state, context, sender } = run;
   requireNewer(run, body.version);
-  const key = stateKeys.proposalAbout(CONSORTIUM, sender.home);
-  const newest = state.get(key);
+  const newest = STATE.proposalAbout.read(state.get, CONSORTIUM, sender.home);
   const before = newest && readRulesProposal(state.get, newest);
   require(isOver(before, context.timeMs), 'proposal-open', { proposal: before ? toHex(before.id) : null });
   const proposal = { ...openBallot(run, body.fromHeight), version: body.version };
   putProposal(run, proposal);
-  state.put(key, proposal.id);
+  STATE.proposalAbout.write(state, CONSORTIUM, sender.home, proposal.id);
   append(state, 'proposals', CONSORTIUM, proposal.id);
   return OUTCOME;
 };
@@ -43,7 +40,7 @@ export function voteOnRules(run: Run, proposal: RulesProposal): Outcome {
   requireNewer(run, proposal.version);
   const fromHeight = Math.max(proposal.fromHeight, height + CHANGE_DELAY_HEIGHTS);
   const change = { version: proposal.version, fromHeight, before: last.version };
-  state.put(stateKeys.rules(), ENTRY.ruleChange.encode(change));
+  STATE.rules.write(state, change);
   putProposal(run, { ...voted, status: 'decided', decidedHeight: height, effectiveHeight: fromHeight });
   return OUTCOME;
 }
@@ -55,5 +52,9 @@ function requireNewer({ state }: Run, version: number): void {
 }
 
 function putProposal({ state }: Run, proposal: RulesProposal): void {
-  state.put(stateKeys.rulesProposal(proposal.id), ENTRY.rulesProposal.encode(proposal));
+  STATE.rulesProposal.write(state, proposal.id, proposal);
 }
+
+export const VERSION_RULES = {
+  'rules.propose': proposeRules,
+};

@@ -1,14 +1,18 @@
 import { equalBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
-import type { TransactionKind } from '../body.ts';
-import { ENTRY } from '../entry.ts';
-import type { AuditLine, Person } from '../entry.ts';
 import type { Genesis } from '../genesis.ts';
 import type { Facts, RefusalCode } from '../ledger-error.ts';
 import type { Overlay } from '../overlay.ts';
-import { readCount, readCovers, readCustodians, readGuardians, readItem, readPerson } from '../readers.ts';
-import { listCountKey, listItemKey } from '../state-keys.ts';
-import type { ListName } from '../state-keys.ts';
+import {
+  LIST,
+  readCount,
+  readCovers,
+  readCustodians,
+  readGuardians,
+  readItem,
+  readPerson,
+} from '../schema/index.ts';
+import type { AuditLine, ListName, Person, TransactionKind } from '../schema/index.ts';
 import type { DecodedTransaction, TransactionOf } from '../transaction.ts';
 
 /** Transactions whose stateless checks were done and passed on this node, with the key that their sender had. */
@@ -152,8 +156,8 @@ export function requirePatientOrCustodian(run: Run, patient: Uint8Array): void {
 /** Puts `item` at the end of a counted list and gives its place. */
 export function append(state: Overlay, list: ListName, owner: Uint8Array, item: Uint8Array): number {
   const position = readCount(state.get, list, owner);
-  state.put(listItemKey(list, owner, position), item);
-  state.put(listCountKey(list, owner), ENTRY.count.encode({ count: position + 1 }));
+  LIST[list].item.write(state, owner, position, item);
+  LIST[list].count.write(state, owner, { count: position + 1 });
   return position;
 }
 
@@ -169,9 +173,9 @@ export function takeOut(
 ): Uint8Array | undefined {
   const last = readCount(state.get, list, owner) - 1;
   const moved = readItem(state.get, list, owner, last);
-  state.remove(listItemKey(list, owner, last));
-  state.put(listCountKey(list, owner), ENTRY.count.encode({ count: last }));
+  state.remove(LIST[list].item.key(owner, last));
+  LIST[list].count.write(state, owner, { count: last });
   if (moved === undefined || last === position) return undefined;
-  state.put(listItemKey(list, owner, position), moved);
+  LIST[list].item.write(state, owner, position, moved);
   return moved;
 }

@@ -3,6 +3,8 @@ import type { PublicKeys } from '#crypto';
 import {
   CONSORTIUM,
   epochAt,
+  listCountKey,
+  listItemKey,
   nodesOf,
   readApplicant,
   readCount,
@@ -38,8 +40,8 @@ export function rosterKeys(
 ): Uint8Array[] {
   return [
     stateKeys.schedule(),
-    stateKeys.institutionsCount(CONSORTIUM),
-    ...institutions.map((_, i) => stateKeys.institutions(CONSORTIUM, i)),
+    listCountKey('institutions', CONSORTIUM),
+    ...institutions.map((_, i) => listItemKey('institutions', CONSORTIUM, i)),
     ...institutions.map(stateKeys.institution),
     ...admissions.flatMap((id) => [stateKeys.proposal(id), stateKeys.applicant(id)]),
   ];

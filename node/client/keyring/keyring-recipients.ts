@@ -1,6 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
 import {
   decodeTransaction,
+  listCountKey,
+  listItemKey,
   readCount,
   readInstitution,
   readItem,
@@ -24,11 +26,11 @@ export async function recipientsOf(
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<Person[]> {
-  const first = await state.read([stateKeys.devicesOfCount(patient), ...inChargeKeys(patient)], options);
+  const first = await state.read([listCountKey('devices-of', patient), ...inChargeKeys(patient)], options);
   const count = Math.min(readCount(first.get, 'devices-of', patient), DEVICES_MAX);
   const positions = Array.from({ length: count }, (_, i) => i);
   const list = await state.read(
-    positions.map((i) => stateKeys.devicesOf(patient, i)),
+    positions.map((i) => listItemKey('devices-of', patient, i)),
     options,
   );
   const devices = positions.flatMap((i) => readItem(list.get, 'devices-of', patient, i) ?? []);

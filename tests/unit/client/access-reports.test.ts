@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ENTRY } from '../../../consensus/ledger/entry.ts';
+import { STATE } from '#consensus/ledger';
 import type { Connection } from '../../../node/client/wire/connection.ts';
 import { ClientError } from '../../../node/client/wire/client-error.ts';
 import { AccessReports } from '../../../node/client/records/access-reports.ts';
@@ -45,7 +45,7 @@ class Pool {
     keys: { id: new Uint8Array(32) },
     state: {
       read: () =>
-        Promise.resolve({ get: () => ENTRY.count.encode({ count: this.#next }), height: this.blocks.length }),
+        Promise.resolve({ get: () => STATE.nonce.encode({ count: this.#next }), height: this.blocks.length }),
     },
   } as unknown as Connection;
 

@@ -46,20 +46,19 @@ import { depositBody } from './deposit-body.ts';
 export const backend = await createNativeBackend();
 export const INSTITUTIONS = ['north', 'east', 'south', 'west'] as const;
 export type InstitutionName = (typeof INSTITUTIONS)[number];
+export const GRANT_NONCE = 1;
 export const START_MS = 1_790_000_000_000;
 export const DAY_MS = 24 * 3_600_000;
 
-/** Proofs of possession are hedged: without chance they are as good, and the same in every run. */
+// Without chance, proofs of possession are the same in every run.
 const steady = { ...backend, random: (length: number) => new Uint8Array(length) };
-
 const people = new Map<string, PersonKeys>();
 const nodes = new Map<string, NodeKeys>();
 
 /** The keys of an actor: always the same for a name. */
 export function person(name: string): PersonKeys {
-  const known = people.get(name) ?? derivePersonKeys(steady, sha256(utf8(`person ${name}`)));
-  people.set(name, known);
-  return known;
+  if (!people.has(name)) people.set(name, derivePersonKeys(steady, sha256(utf8(`person ${name}`))));
+  return people.get(name)!;
 }
 
 export function node(name: string): NodeKeys {
@@ -381,8 +380,6 @@ export function standardConsortium(): Consortium {
   standard ??= makeStandard();
   return standard.fork();
 }
-
-export const GRANT_NONCE = 1;
 
 function makeStandard(): Consortium {
   const chain = new Consortium();

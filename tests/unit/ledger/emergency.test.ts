@@ -17,8 +17,8 @@ import {
   REVIEWS_OF_PATIENT,
   stateKeys,
   verdictOf,
+  STATE,
 } from '#consensus/ledger';
-import { ENTRY } from '../../../consensus/ledger/entry.ts';
 import { id32, node, person, standardConsortium } from './consortium.ts';
 import type { Consortium } from './consortium.ts';
 
@@ -264,7 +264,7 @@ describe('emergencies', () => {
       text: null,
       height: chain.height,
     }));
-    const full = ENTRY.emergency.encode({ ...entry, reviews: others });
+    const full = STATE.emergency.encode({ ...entry, reviews: others });
     chain.state = chain.state.with([[stateKeys.emergency(emergency), full]]);
     const review = reviewing(chain, emergency);
     expect(review('ada')).toBe('too-many-reviews');

@@ -13,10 +13,10 @@ import {
   TRANSACTION_KINDS,
   TransactionDecoder,
   VerifiedCache,
+  STATE,
 } from '#consensus/ledger';
 import type { DecodedTransaction } from '#consensus/ledger';
-import { ENTRY } from '../../../consensus/ledger/entry.ts';
-import { remembering } from '../../../consensus/ledger/shape.ts';
+import { remembering } from '../../../consensus/ledger/schema/entry.ts';
 import { backend, Consortium, genesisOf, person, standardConsortium } from './consortium.ts';
 
 const report = { patient: person('maria').id, records: [], action: 'search' } as const;
@@ -254,24 +254,24 @@ describe('entries that are remembered', () => {
     const chain = standardConsortium();
     const maria = readPerson(chain.get, person('maria').id);
     if (maria === undefined) throw new Error('nobody');
-    return ENTRY.person.encode({ ...maria, id: new Uint8Array(32).fill(id), approvals });
+    return STATE.person.encode({ ...maria, id: new Uint8Array(32).fill(id), approvals });
   };
 
   test('are the same as decoded anew, one object for the same bytes and another for others', () => {
     const bytes = entryOf(1);
-    const first = ENTRY.person.decode(bytes);
-    expect(ENTRY.person.decode(bytes.slice())).toBe(first);
-    expect(ENTRY.person.encode(first)).toEqual(bytes);
-    expect(ENTRY.person.decode(entryOf(2)).id).toEqual(new Uint8Array(32).fill(2));
-    expect(() => ENTRY.person.decode(bytes.subarray(1))).toThrow(LedgerError);
-    expect(() => ENTRY.person.decode(bytes.subarray(1))).toThrow(LedgerError);
+    const first = STATE.person.decode(bytes);
+    expect(STATE.person.decode(bytes.slice())).toBe(first);
+    expect(STATE.person.encode(first)).toEqual(bytes);
+    expect(STATE.person.decode(entryOf(2)).id).toEqual(new Uint8Array(32).fill(2));
+    expect(() => STATE.person.decode(bytes.subarray(1))).toThrow(LedgerError);
+    expect(() => STATE.person.decode(bytes.subarray(1))).toThrow(LedgerError);
   });
 
   test('cannot be changed by who has one', () => {
-    const entry = ENTRY.person.decode(entryOf(3, [new Uint8Array(32).fill(9)]));
+    const entry = STATE.person.decode(entryOf(3, [new Uint8Array(32).fill(9)]));
     expect(() => (entry.status = 'revoked')).toThrow(TypeError);
     expect(() => entry.approvals.push(new Uint8Array(32))).toThrow(TypeError);
-    expect(ENTRY.person.decode(entryOf(3, [new Uint8Array(32).fill(9)])).approvals).toHaveLength(1);
+    expect(STATE.person.decode(entryOf(3, [new Uint8Array(32).fill(9)])).approvals).toHaveLength(1);
   });
 
   test('are bounded: the oldest are decoded anew', () => {

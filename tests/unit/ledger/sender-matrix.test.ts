@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { grantIdOf } from '#crypto';
-import { SENDER_ROLES, TRANSACTION_KINDS } from '#consensus/ledger';
+import { KINDS, TRANSACTION_KINDS } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { DAY_MS, id32, link, node, person, standardConsortium } from './consortium.ts';
 import type { Consortium, InstitutionName } from './consortium.ts';
@@ -121,7 +121,7 @@ test('who is not active sends nothing of any kind, whatever the role', () => {
       expect([kind, role, pending, refused, suspended]).toEqual([kind, role, inactive, inactive, inactive]);
       // An active one is stopped by nothing but role and rule.
       if (kind === 'person.register') expect(active).toBe('already-registered');
-      else if (SENDER_ROLES[kind].includes(role)) expect(active).not.toBe('role-not-allowed');
+      else if (KINDS[kind].by.includes(role)) expect(active).not.toBe('role-not-allowed');
       else expect([kind, role, active]).toEqual([kind, role, 'role-not-allowed']);
     }
   }
@@ -131,7 +131,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
   const chain = cast();
   const before = chain.state.root;
   const answers = TRANSACTION_KINDS.map((kind) => {
-    const allowed = ROLES.filter((role) => SENDER_ROLES[kind].includes(role));
+    const allowed = ROLES.filter((role) => KINDS[kind].by.includes(role));
     const codes = allowed.map((role) => {
       const name = `active ${role}`;
       return chain.fork().send(name, kind, bodyOf(chain, kind, name) as Bodies[typeof kind]);

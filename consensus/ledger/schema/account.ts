@@ -1,0 +1,107 @@
+/** What becomes of an account: new keys, a new home, a recovery, its end. */
+import { IDENTIFIERS_MAX, KEY_CHANGES_MAX } from '../bounds.ts';
+import { idShape, listShape, objectShape, oneOf, publicKeysShape } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf, Get } from './entry.ts';
+import { heightShape, idOrNull, linkOrNull, signatureShape, SMALL, timeShape } from './field.ts';
+import type { Id } from './field.ts';
+import { itsPatient, kind } from './kind.ts';
+import type { BodyOf } from './kind.ts';
+import { PERSON_ROLES, readPerson } from './person.ts';
+
+export const RECOVERY_STATUSES = ['open', 'vetoed', 'finished'] as const;
+
+const newKeys = {
+  keys: publicKeysShape,
+  /** The new key's over `keyChangeBytes`. */
+  signature: signatureShape,
+};
+
+export const ACCOUNT_KINDS = {
+  /** Signed with the key that goes. */
+  'person.rotate-keys': kind({ by: PERSON_ROLES, body: newKeys }),
+  'person.erase': kind({ by: ['patient'], body: { patient: idShape } }),
+  /** A patient asks another institution to be her home; her present one takes that back. */
+  'person.move': kind({
+    by: ['patient'],
+    body: {
+      patient: idShape,
+      home: idShape,
+      /** Sealed to the administrators of the institution that she asks, as at a registration. */
+      profile: linkOrNull,
+    },
+    about: itsPatient,
+  }),
+  'person.receive': kind({
+    by: ['administrator'],
+    body: {
+      person: idShape,
+      /** Tags of the identity at the new home. */
+      identifiers: listShape(idShape, 0, IDENTIFIERS_MAX),
+    },
+  }),
+  /** For a person who can not sign any more. */
+  'recovery.start': kind({ by: ['administrator'], body: { person: idShape, ...newKeys } }),
+  'recovery.veto': kind({ by: PERSON_ROLES, priority: true, body: { person: idShape } }),
+  'recovery.finish': kind({ by: ['administrator'], body: { person: idShape } }),
+};
+export type RotateKeysBody = BodyOf<(typeof ACCOUNT_KINDS)['person.rotate-keys']>;
+
+export const ACCOUNT_STATE = {
+  /** Keys that a person had until (and in) the block `untilHeight`: what they signed stays verifiable. */
+  keyHistory: at<[person: Id]>('key-history', 1).holds(KEY_CHANGES_MAX * 128, {
+    former: listShape(
+      objectShape({ sign: idShape, delegate: idShape, untilHeight: heightShape }),
+      0,
+      KEY_CHANGES_MAX,
+    ),
+  }),
+  /** The newest recovery of a person. */
+  recovery: at<[person: Id]>('recovery', 1).holds(SMALL, {
+    person: idShape,
+    keys: publicKeysShape,
+    startedBy: idShape,
+    startedHeight: heightShape,
+    /** From this block time on it can be finished. */
+    finishFromMs: timeShape,
+    status: oneOf(RECOVERY_STATUSES),
+    /** Who vetoed or finished it. */
+    decidedBy: idOrNull,
+  }),
+  /** A patient's wish to belong to another institution; there is one at a time, and none once that has received her. */
+  move: at<[person: Id]>('move', 1).holds(256, {
+    person: idShape,
+    home: idShape,
+    profile: linkOrNull,
+    height: heightShape,
+    /** From this block time on she may be received, or at once when her home belongs no more. */
+    receiveFromMs: timeShape,
+  }),
+};
+export type FormerKeys = EntryOf<typeof ACCOUNT_STATE.keyHistory>['former'][number];
+export type Recovery = EntryOf<typeof ACCOUNT_STATE.recovery>;
+export type Move = EntryOf<typeof ACCOUNT_STATE.move>;
+export const readRecovery = ACCOUNT_STATE.recovery.read;
+export const readMove = ACCOUNT_STATE.move.read;
+
+/** Oldest first. */
+export const readFormerKeys = (get: Get, person: Id): FormerKeys[] =>
+  ACCOUNT_STATE.keyHistory.read(get, person)?.former ?? [];
+
+/**
+ * The keys (32 bytes each) with which something of the block `height` may be signed: one, or two in a block that
+ * changed them. Needs `person` and `keyHistory`. Empty for who is unknown.
+ */
+export function readSignKeysAt(get: Get, person: Id, height: number): Uint8Array[] {
+  const current = readPerson(get, person);
+  if (current === undefined) return [];
+  const former = readFormerKeys(get, person);
+  const sinceHeights = [0, ...former.map(({ untilHeight }) => untilHeight)];
+  const all = [
+    ...former.map(({ sign, untilHeight }) => ({ sign, untilHeight })),
+    { sign: current.keys.sign, untilHeight: height },
+  ];
+  return all
+    .filter(({ untilHeight }, i) => (sinceHeights[i] ?? 0) <= height && height <= untilHeight)
+    .map(({ sign }) => sign);
+}

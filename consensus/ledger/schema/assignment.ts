@@ -1,0 +1,48 @@
+/** Which doctors are in charge of a patient. */
+import { CUSTODIANS_MAX } from '../bounds.ts';
+import { idShape, listShape, oneOf } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf, Get } from './entry.ts';
+import { heightShape, SMALL } from './field.ts';
+import type { Id } from './field.ts';
+import { kind } from './kind.ts';
+import type { BodyOf } from './kind.ts';
+
+export const ASSIGNMENT_STATUSES = ['requested', 'proposed', 'active', 'ended'] as const;
+
+const pair = { patient: idShape, doctor: idShape };
+
+export const ASSIGNMENT_KINDS = {
+  'assignment.request': kind({ by: ['patient', 'doctor'], body: pair }),
+  'assignment.create': kind({ by: ['administrator'], body: pair }),
+  'assignment.accept': kind({ by: ['patient'], body: pair }),
+  'assignment.end': kind({ by: ['patient', 'doctor', 'administrator'], priority: true, body: pair }),
+};
+export type AssignmentBody = BodyOf<(typeof ASSIGNMENT_KINDS)['assignment.create']>;
+
+export const ASSIGNMENT_STATE = {
+  assignment: at<[patient: Id, doctor: Id]>('assignment', 2).holds(SMALL, {
+    ...pair,
+    status: oneOf(ASSIGNMENT_STATUSES),
+    /** Who asked for it while it is requested, then the administrator who proposed it. */
+    createdBy: idShape,
+    createdHeight: heightShape,
+    changedHeight: heightShape,
+  }),
+  /** Somebody's wish that a doctor take charge of a patient; the assignment itself says whether it is still open. */
+  assignmentRequest: at<[transaction: Id]>('assignment-request', 1).holds(SMALL, {
+    id: idShape,
+    ...pair,
+    by: idShape,
+    height: heightShape,
+  }),
+  custodians: at<[patient: Id]>('custodians', 1).holds(SMALL, { ids: listShape(idShape, 0, CUSTODIANS_MAX) }),
+};
+export type Assignment = EntryOf<typeof ASSIGNMENT_STATE.assignment>;
+export type AssignmentRequest = EntryOf<typeof ASSIGNMENT_STATE.assignmentRequest>;
+export const readAssignment = ASSIGNMENT_STATE.assignment.read;
+export const readAssignmentRequest = ASSIGNMENT_STATE.assignmentRequest.read;
+
+/** Doctors with an active assignment. */
+export const readCustodians = (get: Get, patient: Id): Id[] =>
+  ASSIGNMENT_STATE.custodians.read(get, patient)?.ids ?? [];

@@ -1,0 +1,67 @@
+/** Parts of a key, one sealed to each institution (SCHEME 7): for emergencies, or for a recovery. */
+import { STATE_VALUE_BYTES_MAX } from '../bounds.ts';
+import { bytesShape, idShape, linkShape, listShape } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf } from './entry.ts';
+import {
+  boxesShape,
+  commitmentsShape,
+  heightOrNull,
+  heightShape,
+  holderFields,
+  thresholdShape,
+  timeShape,
+} from './field.ts';
+import type { Id } from './field.ts';
+import { itsPatient, kind } from './kind.ts';
+import type { BodyOf } from './kind.ts';
+import { PERSON_ROLES } from './person.ts';
+
+/** Bytes of the nonce that makes the id of a sharing. */
+const SHARING_NONCE_BYTES = 16;
+
+const depositFields = {
+  /** Of a deposit for a recovery: the sender, whatever her role. */
+  patient: idShape,
+  nonce: bytesShape(SHARING_NONCE_BYTES),
+  threshold: thresholdShape,
+  /** What every share is checked against: one list for a recovery, two for an emergency. They name no compartment. */
+  commitments: listShape(commitmentsShape, 1, 2),
+  /** H(sharing id, z). */
+  lock: idShape,
+  /** The block that r and z open. */
+  sealed: linkShape,
+};
+const share = { body: { ...depositFields, shares: boxesShape }, about: itsPatient };
+
+export const DEPOSIT_KINDS = {
+  'emergency.share': kind({ by: ['patient'], ...share }),
+  'emergency.unshare': kind({ by: ['patient'], priority: true, body: { patient: idShape } }),
+  'recovery.share': kind({ by: PERSON_ROLES, ...share }),
+  'recovery.unshare': kind({ by: PERSON_ROLES, priority: true, body: {} }),
+};
+export type EmergencyShareBody = BodyOf<(typeof DEPOSIT_KINDS)['emergency.share']>;
+
+const sharingFields = {
+  /** H(issuer, patient, nonce): what the boxes are bound to. */
+  id: idShape,
+  issuer: idShape,
+  ...depositFields,
+  ...holderFields,
+  height: heightShape,
+  timeMs: timeShape,
+  /** The block that took it back. */
+  endedHeight: heightOrNull,
+};
+
+export const DEPOSIT_STATE = {
+  /** The newest deposit for emergencies of a patient, taken back or not. */
+  sharing: at<[patient: Id]>('sharing', 1).holds(STATE_VALUE_BYTES_MAX, sharingFields),
+  /** The newest deposit for a recovery of a person, taken back or not. */
+  recoverySharing: at<[person: Id]>('recovery-sharing', 1).holds(STATE_VALUE_BYTES_MAX, sharingFields),
+  /** The person whose deposit has this id. */
+  depositor: at<[sharing: Id]>('depositor', 1).holdsId(),
+};
+export type EmergencySharing = EntryOf<typeof DEPOSIT_STATE.sharing>;
+export const readSharing = DEPOSIT_STATE.sharing.read;
+export const readRecoverySharing = DEPOSIT_STATE.recoverySharing.read;

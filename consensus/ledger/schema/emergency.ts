@@ -1,0 +1,84 @@
+/** Access in an emergency, which is named by the hash of its request. */
+import { EMERGENCY_LIFETIME_MS_MAX, REVIEWS_MAX } from '../bounds.ts';
+import { idShape, integerShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
+import type { ValueOf } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf } from './entry.ts';
+import { heightOrNull, heightShape, idOrNull, linkOrNull, SMALL, timeShape } from './field.ts';
+import type { Id } from './field.ts';
+import { itsPatient, kind } from './kind.ts';
+
+/** HL7 v3 PurposeOfUse: emergency treatment, break the glass, disaster. What befell whom is in the sealed text. */
+export const EMERGENCY_REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
+export type EmergencyReason = (typeof EMERGENCY_REASONS)[number];
+export const EMERGENCY_VERDICTS = ['justified', 'not-justified'] as const;
+export type EmergencyVerdict = (typeof EMERGENCY_VERDICTS)[number];
+export const EMERGENCY_STATUSES = ['requested', 'open', 'ended'] as const;
+
+const requestFields = {
+  reason: oneOf(EMERGENCY_REASONS),
+  text: linkOrNull,
+  /** A salted commitment to what the text says. */
+  textCommitment: idShape,
+  /** From the countersignature on, in block time. */
+  lifetimeMs: integerShape(1, EMERGENCY_LIFETIME_MS_MAX),
+};
+const reviewFields = { verdict: oneOf(EMERGENCY_VERDICTS), text: linkOrNull };
+
+export const EMERGENCY_KINDS = {
+  'emergency.request': kind({
+    by: ['doctor'],
+    priority: true,
+    body: { patient: idShape, ...requestFields },
+    about: itsPatient,
+  }),
+  'emergency.countersign': kind({ by: ['administrator'], priority: true, body: { emergency: idShape } }),
+  'emergency.end': kind({
+    by: ['patient', 'doctor', 'administrator'],
+    priority: true,
+    body: { emergency: idShape },
+  }),
+  'emergency.review': kind({
+    by: ['patient', 'administrator', 'auditor'],
+    body: { emergency: idShape, ...reviewFields },
+    about: ({ sender, body }, get): Id => readEmergency(get, body.emergency)?.patient ?? sender,
+  }),
+};
+
+/** What one reviewer said once it was over. */
+const reviewShape = objectShape({
+  by: idShape,
+  /** Institution for which the reviewer spoke; null on the patient's side. */
+  home: idOrNull,
+  ...reviewFields,
+  height: heightShape,
+});
+
+export const EMERGENCY_STATE = {
+  /** Whether it is over by time `emergencyPhase` says. */
+  emergency: at<[id: Id]>('emergency', 1).holds(2 * SMALL, {
+    id: idShape,
+    patient: idShape,
+    doctor: idShape,
+    /** The deposit that it opens, and no other. */
+    sharing: idShape,
+    ...requestFields,
+    height: heightShape,
+    timeMs: timeShape,
+    status: oneOf(EMERGENCY_STATUSES),
+    countersignedBy: idOrNull,
+    countersignedHeight: heightOrNull,
+    /** Block time from which it is over; null before the countersignature. */
+    expiresAtMs: orNull(timeShape),
+    endedBy: idOrNull,
+    endedHeight: heightOrNull,
+    /** In order; one of each institution, of the patient and of each guardian at most. */
+    reviews: listShape(reviewShape, 0, REVIEWS_MAX),
+  }),
+  /** The newest emergency of a doctor for a patient. */
+  emergencyFor: at<[patient: Id, doctor: Id]>('emergency-for', 2).holdsId(),
+};
+export type Emergency = EntryOf<typeof EMERGENCY_STATE.emergency>;
+export type EmergencyReview = ValueOf<typeof reviewShape>;
+export const readEmergency = EMERGENCY_STATE.emergency.read;
+export const readEmergencyFor = EMERGENCY_STATE.emergencyFor.read;

@@ -1,0 +1,42 @@
+/** What proves that a node did wrong. */
+import { ACCESS_ITEMS_MAX, EVIDENCE_BYTES_MAX, PROXY_PAYLOAD_BYTES_MAX } from '../bounds.ts';
+import { bytesShape, idShape, integerShape, oneOf } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf } from './entry.ts';
+import { heightShape, signatureShape } from './field.ts';
+import type { Id } from './field.ts';
+import { kind } from './kind.ts';
+import type { BodyOf } from './kind.ts';
+
+const by = ['doctor', 'researcher', 'administrator', 'auditor'] as const;
+
+export const EVIDENCE_KINDS = {
+  /** `votes`: canonical `[vote, vote]` as validators exchange them. */
+  'evidence.equivocation': kind({ by, body: { votes: bytesShape(1, EVIDENCE_BYTES_MAX) } }),
+  /** A proxy's signed answer as it came, and which of its items is false. */
+  'evidence.proxy': kind({
+    by,
+    body: {
+      payload: bytesShape(1, PROXY_PAYLOAD_BYTES_MAX),
+      signature: signatureShape,
+      item: integerShape(0, ACCESS_ITEMS_MAX - 1),
+    },
+  }),
+};
+export type ProxyEvidenceBody = BodyOf<(typeof EVIDENCE_KINDS)['evidence.proxy']>;
+
+export const EVIDENCE_STATE = {
+  /**
+   * A fault of a node; `slot` names what it was about. The proof lies in `transaction`, or is the item of a block's evidence
+   * with this hash; then the reporter is the node that proposed the block.
+   */
+  evidence: at<[node: Id, slot: Id]>('evidence', 2).holds(512, {
+    node: idShape,
+    kind: oneOf(['equivocation', 'proxy']),
+    reporter: idShape,
+    transaction: idShape,
+    height: heightShape,
+  }),
+};
+export type EvidenceEntry = EntryOf<typeof EVIDENCE_STATE.evidence>;
+export const readEvidence = EVIDENCE_STATE.evidence.read;

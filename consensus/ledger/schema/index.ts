@@ -1,0 +1,23 @@
+/**
+ * Each kind of transaction and each entry of the state is declared once, in the file of its subject. Type, codec, key, reader,
+ * roles, attachments and erasure follow from that. What a kind does is in `../rules/`, which clients do not load.
+ */
+export type { Get } from './entry.ts';
+export * from './account.ts';
+export * from './assignment.ts';
+export * from './audit.ts';
+export * from './deposit.ts';
+export * from './emergency.ts';
+export * from './evidence.ts';
+export * from './grant.ts';
+export * from './institution.ts';
+export * from './keyring.ts';
+export * from './kinds.ts';
+export * from './list.ts';
+export * from './membership.ts';
+export * from './person.ts';
+export * from './record.ts';
+export * from './resharing.ts';
+export * from './rule-versions.ts';
+export * from './stand-in.ts';
+export * from './state.ts';

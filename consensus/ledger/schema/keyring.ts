@@ -1,0 +1,51 @@
+/** The sealed keys of a patient's record, and the serial of her writer kits. */
+import { KEYRING_ENTRIES_MAX } from '../bounds.ts';
+import { idShape, linkShape, listShape, objectShape, orNull } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf, Get } from './entry.ts';
+import { countShape, heightShape, SMALL } from './field.ts';
+import type { Id } from './field.ts';
+import { itsPatient, kind } from './kind.ts';
+import type { BodyOf } from './kind.ts';
+
+/** Whose box it is: the recipient's own, the patient's to somebody else, or of another who is in charge of her. */
+export const KEYRING_PLACES = ['own', 'patient', 'custodian'] as const;
+export type KeyringPlace = (typeof KEYRING_PLACES)[number];
+
+export const KEYRING_KINDS = {
+  'keyring.update': kind({
+    by: ['patient', 'doctor'],
+    body: {
+      patient: idShape,
+      entries: listShape(objectShape({ recipient: idShape, box: linkShape }), 1, KEYRING_ENTRIES_MAX),
+    },
+    orWith: {
+      /** Present when writer kits are renewed. */
+      kitSerial: countShape,
+    },
+    about: itsPatient,
+  }),
+};
+export type KeyringBody = BodyOf<(typeof KEYRING_KINDS)['keyring.update']>;
+
+export const KEYRING_STATE = {
+  /** Sealed keys for one recipient. Who seals has a place of his own, so that nobody replaces what others sealed. */
+  keyring: at<[patient: Id, recipient: Id, place: KeyringPlace]>('keyring', 3).holds(SMALL, {
+    box: linkShape,
+    by: idShape,
+    kitSerial: orNull(countShape),
+    height: heightShape,
+  }),
+  kits: at<[patient: Id]>('kits', 1).holds(16, { serial: countShape }),
+  kitSince: at<[patient: Id, serial: number]>('kit-since', 2).holds(16, { height: heightShape }),
+};
+export type KeyringEntry = EntryOf<typeof KEYRING_STATE.keyring>;
+export const readKeyring = KEYRING_STATE.keyring.read;
+
+/** The serial that a patient's writer kits have now; 0 before the first renewal. */
+export const readKitSerial = (get: Get, patient: Id): number =>
+  KEYRING_STATE.kits.read(get, patient)?.serial ?? 0;
+
+/** The height from which a serial counted; undefined for one that was never given, and for 0. */
+export const readKitSince = (get: Get, patient: Id, serial: number): number | undefined =>
+  KEYRING_STATE.kitSince.read(get, patient, serial)?.height;

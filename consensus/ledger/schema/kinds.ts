@@ -1,0 +1,43 @@
+import { ACCOUNT_KINDS } from './account.ts';
+import { ASSIGNMENT_KINDS } from './assignment.ts';
+import { DEPOSIT_KINDS } from './deposit.ts';
+import { EMERGENCY_KINDS } from './emergency.ts';
+import { EVIDENCE_KINDS } from './evidence.ts';
+import { GRANT_KINDS } from './grant.ts';
+import { INSTITUTION_KINDS } from './institution.ts';
+import { KEYRING_KINDS } from './keyring.ts';
+import { MEMBERSHIP_KINDS } from './membership.ts';
+import { PERSON_KINDS } from './person.ts';
+import { RECORD_KINDS } from './record.ts';
+import { RESHARING_KINDS } from './resharing.ts';
+import { RULES_KINDS } from './rule-versions.ts';
+import { STAND_IN_KINDS } from './stand-in.ts';
+import type { BodyOf, Kind } from './kind.ts';
+
+const DECLARED = {
+  ...PERSON_KINDS,
+  ...ASSIGNMENT_KINDS,
+  ...KEYRING_KINDS,
+  ...RECORD_KINDS,
+  ...GRANT_KINDS,
+  ...ACCOUNT_KINDS,
+  ...STAND_IN_KINDS,
+  ...INSTITUTION_KINDS,
+  ...DEPOSIT_KINDS,
+  ...EMERGENCY_KINDS,
+  ...EVIDENCE_KINDS,
+  ...MEMBERSHIP_KINDS,
+  ...RESHARING_KINDS,
+  ...RULES_KINDS,
+};
+
+export type TransactionKind = keyof typeof DECLARED;
+/** Body of every transaction kind. */
+export type Bodies = { [K in TransactionKind]: BodyOf<(typeof DECLARED)[K]> };
+
+export const KINDS: { readonly [K in TransactionKind]: Kind<Bodies[K]> } = DECLARED;
+
+/** In the order of LEDGER.md. */
+export const TRANSACTION_KINDS = Object.keys(KINDS) as TransactionKind[];
+
+export const isPriority = (kind: TransactionKind): boolean => KINDS[kind].priority === true;

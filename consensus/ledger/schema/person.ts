@@ -1,0 +1,115 @@
+/** Who people and their devices are. */
+import { ADMINISTRATORS_MAX, IDENTIFIERS_MAX } from '../bounds.ts';
+import { idShape, listShape, oneOf, orNull, publicKeysShape } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf, Get } from './entry.ts';
+import {
+  countShape,
+  heightOrNull,
+  heightShape,
+  idOrNull,
+  linkOrNull,
+  signatureShape,
+  SMALL,
+} from './field.ts';
+import type { Id } from './field.ts';
+import { kind } from './kind.ts';
+import type { BodyOf, Sent } from './kind.ts';
+
+/** Roles that a person can register in. A device is enrolled, never registered. */
+export const PERSON_ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const;
+export type PersonRole = (typeof PERSON_ROLES)[number];
+/** Roles in the state: a device is a sender whose patient is `owner`. */
+export const ROLES = [...PERSON_ROLES, 'device'] as const;
+/** Roles of senders: a member's node speaks for itself, and has no entry among the persons. */
+export type Role = PersonRole | 'device' | 'node';
+export const PERSON_STATUSES = ['pending', 'active', 'refused', 'suspended', 'revoked'] as const;
+export type PersonStatus = (typeof PERSON_STATUSES)[number];
+
+/** Senders, and patients they are about, of the blocks in flight: some 5 MB. */
+const PERSONS_REMEMBERED_MAX = 1024;
+
+const identifiersShape = listShape(idShape, 1, IDENTIFIERS_MAX);
+const decision = {
+  by: ['administrator'],
+  body: { person: idShape, reason: linkOrNull },
+  about: ({ body }: Sent<{ person: Id }>): Id => body.person,
+} as const;
+
+export const PERSON_KINDS = {
+  'person.register': kind({
+    // There is no sender yet.
+    by: [],
+    body: {
+      role: oneOf(PERSON_ROLES),
+      home: idShape,
+      keys: publicKeysShape,
+      /** Sealed to the home institution's administrators. */
+      profile: linkOrNull,
+    },
+    about: ({ sender }: Sent) => sender,
+  }),
+  'person.approve': kind({
+    ...decision,
+    orWith: {
+      /**
+       * The home institution's tags of what the identity document says (SCHEME 9), under a key that never leaves its node:
+       * present when a patient's document was seen, so that a second registration of the same human is found.
+       */
+      identifiers: identifiersShape,
+    },
+  }),
+  'person.refuse': kind(decision),
+  'person.suspend': kind({ ...decision, priority: true }),
+  'person.reinstate': kind(decision),
+  'device.enrol': kind({
+    by: ['patient'],
+    body: {
+      keys: publicKeysShape,
+      /** The device's over `deviceConsentBytes`: nobody enrols keys that are not in his hands. */
+      signature: signatureShape,
+    },
+  }),
+  'device.revoke': kind({ by: ['patient'], priority: true, body: { device: idShape } }),
+};
+export type DecisionBody = BodyOf<(typeof PERSON_KINDS)['person.refuse']>;
+
+export const PERSON_STATE = {
+  /** A person, or a device (`role: 'device'`, `owner` = its patient, `home` = the patient's). */
+  person: at<[id: Id]>('person', 1).holds(
+    SMALL,
+    {
+      id: idShape,
+      role: oneOf<readonly Role[]>(ROLES),
+      home: idShape,
+      keys: publicKeysShape,
+      profile: linkOrNull,
+      owner: idOrNull,
+      status: oneOf(PERSON_STATUSES),
+      /** Administrators who have approved (or reinstated) in the case that is open or was decided last. */
+      approvals: listShape(idShape, 0, ADMINISTRATORS_MAX),
+      registeredHeight: heightShape,
+      /** Height of the newest decision; null while none was made. */
+      decidedHeight: heightOrNull,
+      reason: linkOrNull,
+      /** Place in the list `pending-at` of the home; null when not pending. */
+      pendingPosition: orNull(countShape),
+    },
+    PERSONS_REMEMBERED_MAX,
+  ),
+  nonce: at<[sender: Id]>('nonce', 1).holds(16, { count: countShape }),
+  /** The patient whom an institution approved under this tag of an identity. */
+  identifier: at<[home: Id, identifier: Uint8Array]>('identifier', 2).holdsId(),
+  /** The tags of a person's identity, so that an erasure finds them. */
+  identifiersOf: at<[person: Id]>('identifiers-of', 1).holds(256, { ids: identifiersShape }),
+};
+export type Person = EntryOf<typeof PERSON_STATE.person>;
+export const readPerson = PERSON_STATE.person.read;
+export const readIdentified = PERSON_STATE.identifier.read;
+
+/** The nonce that the sender's next transaction must carry: 0 for who is not registered yet. */
+export const readNonce = (get: Get, sender: Id): number => PERSON_STATE.nonce.read(get, sender)?.count ?? 0;
+
+/** The tags under which a person was approved; none after her erasure. */
+export const readIdentifiers = (get: Get, person: Id): Uint8Array[] =>
+  PERSON_STATE.identifiersOf.read(get, person)?.ids ?? [];

@@ -1,0 +1,139 @@
+/** Records, the lanes of their writers, and the index of their tags. */
+import { RECORD_NONCE_BYTES, SEARCH_TAG_BYTES, SHORT_TAG_BYTES } from '#crypto';
+import {
+  ANCHOR_RECORDS_MAX,
+  ERASE_RECORDS_MAX,
+  INSTITUTIONS_MAX,
+  PROVISIONAL_RECORDS_MAX,
+  RECORD_TAGS_MAX,
+  WRITERS_MAX,
+} from '../bounds.ts';
+import { bytesShape, idShape, linkShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
+import type { Shape } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf, Get } from './entry.ts';
+import {
+  countShape,
+  heightOrNull,
+  heightShape,
+  idOrNull,
+  signatureShape,
+  SMALL,
+  timeShape,
+} from './field.ts';
+import type { Id } from './field.ts';
+import { kind } from './kind.ts';
+import type { BodyOf } from './kind.ts';
+
+const wholeTagShape = bytesShape(SEARCH_TAG_BYTES);
+const tagShape: Shape<Uint8Array> = (value, field) =>
+  value instanceof Uint8Array && value.length === SHORT_TAG_BYTES ? value : wholeTagShape(value, field);
+
+const recordShape = objectShape({
+  /** The id is `recordIdOf(patient, sender, nonce)`, so nobody else can use it. */
+  nonce: bytesShape(RECORD_NONCE_BYTES),
+  header: linkShape,
+  /** Counts from 0 in the lane (patient, sender). */
+  sequence: countShape,
+  /** The record that this one amends. */
+  previous: idOrNull,
+  /** Whole ones, of 16 bytes, get an entry in the index; short ones, of 8, do not. */
+  tags: listShape(tagShape, 0, RECORD_TAGS_MAX),
+});
+
+export const RECORD_KINDS = {
+  'record.anchor': kind({
+    by: ['patient', 'doctor', 'device'],
+    body: {
+      patient: idShape,
+      records: listShape(recordShape, 1, ANCHOR_RECORDS_MAX),
+      receipts: listShape(objectShape({ node: idShape, signature: signatureShape }), 1, INSTITUTIONS_MAX),
+      /** Serial of the keyring entry from which the kits of these records come; 0 before the first renewal. */
+      kitSerial: countShape,
+    },
+    orWith: {
+      /** A device's records that its next other anchor may replace. */
+      provisional: oneOf([true]),
+      /**
+       * All provisional records of this lane, whose readings are here, each with the whole tag by which the index has it;
+       * without it they stay for good.
+       */
+      replaces: listShape(objectShape({ record: idShape, tag: wholeTagShape }), 1, PROVISIONAL_RECORDS_MAX),
+    },
+    // Headers are held where the receipts say, and each goes with its own record.
+    about: null,
+  }),
+  'record.erase': kind({
+    by: ['patient'],
+    body: { patient: idShape, records: listShape(idShape, 1, ERASE_RECORDS_MAX) },
+  }),
+};
+export type AnchorBody = BodyOf<(typeof RECORD_KINDS)['record.anchor']>;
+export type AnchoredRecord = AnchorBody['records'][number];
+export type Receipt = AnchorBody['receipts'][number];
+export type ReplacedRecord = NonNullable<AnchorBody['replaces']>[number];
+
+type OfLane = [patient: Id, writer: Id];
+
+export const RECORD_STATE = {
+  /** The id has patient and writer in it, see `recordIdOf`: nobody else can be there first. */
+  record: at<[id: Id]>('record', 1).holds(SMALL, {
+    id: idShape,
+    patient: idShape,
+    /** Signer of the anchor; the header must name the same writer. */
+    writer: idShape,
+    header: linkShape,
+    sequence: countShape,
+    previous: idOrNull,
+    /** The record that amends this one. */
+    amendedBy: idOrNull,
+    /** The block that erased it; whoever finds this neither opens, converts nor serves the record. */
+    erasedHeight: heightOrNull,
+    height: heightShape,
+    timeMs: timeShape,
+  }),
+  lane: at<OfLane>('lane', 2).holds(SMALL, {
+    /** The sequence that the lane's next record must have, so also the number of its records. */
+    next: countShape,
+    lastRecord: idShape,
+  }),
+  /** What of a device's lane stands until it is replaced, and how much was: those places stay empty. */
+  provisional: at<OfLane>('provisional', 2).holds(32, {
+    /** The first record that stands; null when none does. */
+    from: orNull(countShape),
+    replaced: countShape,
+  }),
+  writers: at<[patient: Id]>('writers', 1).holds(WRITERS_MAX * 40, {
+    ids: listShape(idShape, 0, WRITERS_MAX),
+  }),
+  wordsSince: at<OfLane>('words-since', 2).holds(16, { height: heightShape }),
+  /** The record behind a whole search tag; the signer is part of the key, so no lane can be occupied by another. */
+  index: at<[patient: Id, signer: Id, tag: Uint8Array]>('index', 3).holdsId(),
+  /** Nothing is ever written here: a client that reads it says that it wants the newest readings of this patient. */
+  look: at<[patient: Id]>('look', 1),
+};
+export type RecordEntry = EntryOf<typeof RECORD_STATE.record>;
+export type Lane = EntryOf<typeof RECORD_STATE.lane>;
+export type Provisional = EntryOf<typeof RECORD_STATE.provisional>;
+export const readRecord = RECORD_STATE.record.read;
+export const readLane = RECORD_STATE.lane.read;
+export const readIndex = RECORD_STATE.index.read;
+
+/** The sequence that the writer's next record for this patient must have. */
+export const readNextSequence = (get: Get, patient: Id, writer: Id): number =>
+  readLane(get, patient, writer)?.next ?? 0;
+
+export const readProvisional = (get: Get, patient: Id, writer: Id): Provisional =>
+  RECORD_STATE.provisional.read(get, patient, writer) ?? { from: null, replaced: 0 };
+
+/** How many records of a lane there are: those that were replaced are none. */
+export const readStanding = (get: Get, patient: Id, writer: Id): number =>
+  readNextSequence(get, patient, writer) - readProvisional(get, patient, writer).replaced;
+
+/** Everyone who ever anchored a record for the patient, in order of first appearance. */
+export const readWriters = (get: Get, patient: Id): Id[] =>
+  RECORD_STATE.writers.read(get, patient)?.ids ?? [];
+
+/** The block since which words of this writer's records are in their anchors alone; undefined while the index has every word. */
+export const readWordsSince = (get: Get, patient: Id, writer: Id): number | undefined =>
+  RECORD_STATE.wordsSince.read(get, patient, writer)?.height;

@@ -1,0 +1,73 @@
+/** The versions of the ledger's rules, and how the members vote one in. */
+import type { Header } from '../../block.ts';
+import { RULES_VERSION_MAX } from '../bounds.ts';
+import { idShape, integerShape } from '../shape.ts';
+import { at } from './entry.ts';
+import type { EntryOf, Get } from './entry.ts';
+import { BALLOT_BYTES_MAX, ballotFields, fromHeightShape } from './field.ts';
+import type { Id } from './field.ts';
+import { kind } from './kind.ts';
+import type { BodyOf } from './kind.ts';
+
+/**
+ * The newest version of the ledger's rules and formats that this program knows. Version 1 is what the first release does.
+ *
+ * A change of what a block may hold, or of what it writes, gets the next number here, and the rule asks
+ * `run.rules >= n` for it: a block is judged by the version of its own height, for good. LEDGER.md lists what each
+ * version changed.
+ */
+export const RULES_KNOWN = 3;
+
+/** What a version brought, for the rules that ask for it. */
+export const RULES = {
+  /** Nobody is removed before the shares of the last change have moved. */
+  sharesMoveFirst: 2,
+  /** A record has an entry in the index for what lists it; its words are in its anchor alone. */
+  wordsInAnchors: 3,
+  /** A device's records may stand until it replaces them. */
+  provisionalRecords: 3,
+} as const;
+
+const versionShape = integerShape(1, RULES_VERSION_MAX);
+
+export const RULES_KINDS = {
+  'rules.propose': kind({
+    by: ['administrator'],
+    body: { version: versionShape, fromHeight: fromHeightShape },
+  }),
+};
+export type RulesProposeBody = BodyOf<(typeof RULES_KINDS)['rules.propose']>;
+
+export const RULES_STATE = {
+  /** The newest change that was decided: `version` from `fromHeight` on, `before` up to there. */
+  rules: at<[]>('rules', 0).holds(
+    64,
+    { version: versionShape, fromHeight: fromHeightShape, before: versionShape },
+    2,
+  ),
+  rulesProposal: at<[transaction: Id]>('rules-proposal', 1).holds(BALLOT_BYTES_MAX, {
+    id: idShape,
+    version: versionShape,
+    ...ballotFields,
+  }),
+};
+export type RuleChange = EntryOf<typeof RULES_STATE.rules>;
+export type RulesProposal = EntryOf<typeof RULES_STATE.rulesProposal>;
+export const readRulesProposal = RULES_STATE.rulesProposal.read;
+
+/** The newest change that was decided, in force or to come; version 1 from the first block until there is one. */
+export const readRuleChange = (get: Get): RuleChange =>
+  RULES_STATE.rules.read(get) ?? { version: 1, fromHeight: 1, before: 1 };
+
+/**
+ * The version by which the block of `height` is judged. A state after block b knows it for b + 1 and, unless another
+ * change is decided, for every later height.
+ */
+export function rulesAt(get: Get, height: number): number {
+  const { version, fromHeight, before } = readRuleChange(get);
+  return height >= fromHeight ? version : before;
+}
+
+/** Of the header at a height: a program that would not find what newer rules wrote shall not be able to read it. */
+export const headerVersionAt = (get: Get, height: number): Header['version'] =>
+  rulesAt(get, height) >= RULES.wordsInAnchors ? 2 : 1;

@@ -1,0 +1,39 @@
+import { ACCOUNT_STATE } from './account.ts';
+import { ASSIGNMENT_STATE } from './assignment.ts';
+import { AUDIT_STATE } from './audit.ts';
+import { DEPOSIT_STATE } from './deposit.ts';
+import { EMERGENCY_STATE } from './emergency.ts';
+import { EVIDENCE_STATE } from './evidence.ts';
+import { GRANT_STATE } from './grant.ts';
+import { INSTITUTION_STATE } from './institution.ts';
+import { KEYRING_STATE } from './keyring.ts';
+import { MEMBERSHIP_STATE } from './membership.ts';
+import { PERSON_STATE } from './person.ts';
+import { RECORD_STATE } from './record.ts';
+import { RESHARING_STATE } from './resharing.ts';
+import { RULES_STATE } from './rule-versions.ts';
+import { STAND_IN_STATE } from './stand-in.ts';
+
+/** Every entry but those of the counted lists. */
+export const STATE = {
+  ...PERSON_STATE,
+  ...ASSIGNMENT_STATE,
+  ...KEYRING_STATE,
+  ...RECORD_STATE,
+  ...GRANT_STATE,
+  ...ACCOUNT_STATE,
+  ...STAND_IN_STATE,
+  ...INSTITUTION_STATE,
+  ...DEPOSIT_STATE,
+  ...EMERGENCY_STATE,
+  ...EVIDENCE_STATE,
+  ...MEMBERSHIP_STATE,
+  ...RESHARING_STATE,
+  ...RULES_STATE,
+  ...AUDIT_STATE,
+};
+
+/** Where everything lies, for who asks a node for proofs. */
+export const stateKeys = Object.fromEntries(Object.entries(STATE).map(([name, { key }]) => [name, key])) as {
+  readonly [Name in keyof typeof STATE]: (typeof STATE)[Name]['key'];
+};
