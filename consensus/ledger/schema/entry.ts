@@ -30,7 +30,7 @@ export interface Entry<Parts extends KeyPart[], T> extends Codec<T> {
 
 export type EntryOf<E extends { decode(bytes: Uint8Array): unknown }> = ReturnType<E['decode']>;
 
-interface Place<Parts extends KeyPart[]> {
+export interface Place<Parts extends KeyPart[]> {
   readonly key: (...parts: Parts) => Uint8Array;
   /** A list of these fields, in this order. The newest `remembered` values are decoded once. */
   holds<F extends Fields>(bytesMax: number, fields: F, remembered?: number): Entry<Parts, ValuesOf<F>>;
