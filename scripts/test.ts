@@ -5,6 +5,7 @@
  * Arguments go to vitest: `npm test -- --project unit tests/unit/crypto`; with `--date 2028-02-29` it is that day.
  */
 import { spawn } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { setPriority, tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
@@ -29,6 +30,10 @@ const GATES: { name: string; command: string; args: string[] }[] = [
 
 /** Projects of nodes and browsers, which wait more than they compute. */
 const WAITING = ['e2e', 'network'];
+/** Of those, some five minutes without a browser: they run beside the others when all that computes is through. */
+const LATER = ['files', 'gateway', 'history', 'joining', 'members', 'race'].map(
+  (name) => `tests/e2e/${name}.test.ts`,
+);
 /** For whom the tests that only compute make way, where both run at a time. */
 const GIVES_WAY = 10;
 
@@ -101,10 +106,16 @@ async function everything(environment: NodeJS.ProcessEnv, thenAhead: boolean): P
   const computing = async (): Promise<Tally> => {
     const others = WAITING.flatMap((project) => ['--project', `!${project}`]);
     const tally = await vitest(others, environment, GIVES_WAY);
-    return thenAhead ? addTallies(tally, await onDayAhead(environment)) : tally;
+    const ahead = thenAhead ? await onDayAhead(environment) : NOTHING;
+    return [tally, ahead, await vitest(['--project', 'e2e', ...LATER], environment)].reduce(addTallies);
   };
   const waiting = WAITING.flatMap((project) => ['--project', project]);
-  return addTallies(...(await Promise.all([computing(), vitest(waiting, environment)])));
+  const files = globSync(
+    WAITING.map((project) => `tests/${project}/**/*.test.ts`),
+    { cwd: ROOT },
+  );
+  const first = files.filter((file) => !LATER.includes(file));
+  return addTallies(...(await Promise.all([computing(), vitest([...waiting, ...first], environment)])));
 }
 
 const startMs = performance.now();
