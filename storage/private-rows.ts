@@ -10,6 +10,8 @@ const SOON_BYTES_MAX = 1024 * 1024;
 /** Rows that go to their places with each one that is written, so that this ends long before the log is full again. */
 const PLACED_WITH_EACH = 4;
 const PLACED_MIN = 32;
+/** Of a log that is full again before its old part is gone: else each turn would be longer than the one before. */
+const DROPPED_WITH_EACH = 4;
 /** What `settle` does at a time: some tenths of a second. */
 const SETTLED_ROWS_MAX = 5_000;
 const SETTLED_BYTES_MAX = 2 * 1024 * 1024;
@@ -122,7 +124,8 @@ export class PrivateRows {
     if (rows.length === 0) return;
     this.#isWriting = true;
     const encoded = encodeRows(rows);
-    if (this.#moving?.areAllThere === true) this.#drop(this.#moving.through, encoded.length);
+    const pace = this.#logBytes > this.#logBytesMax ? DROPPED_WITH_EACH : 1;
+    if (this.#moving?.areAllThere === true) this.#drop(this.#moving.through, pace * encoded.length);
     this.#run('INSERT INTO recent (rows) VALUES (?)', encoded);
     this.#logBytes += bytesIn(rows);
     if (this.#moving?.areAllThere === false)

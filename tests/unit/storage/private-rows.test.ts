@@ -110,6 +110,23 @@ it('keeps a bounded log, and brings the rest to its place while it goes on', () 
   store.close();
 });
 
+it('has a log that is no longer after many turns than after the first: all of it is in memory', () => {
+  const directory = scratchDirectory();
+  const store = open(directory);
+  const lengths = Array.from({ length: 30 }, (_, turn) => {
+    for (let i = 0; i < 20; i += 1)
+      store.write(
+        Array.from({ length: 100 }, (__, k) => ['room', keyOf(1e6 * turn + 100 * i + k), keyOf(k)] as const),
+      );
+    return rowsIn(directory, 'recent');
+  });
+  // So many writes fill it.
+  const full = ROW_LOG_BYTES_MAX / (100 * 64);
+  expect(Math.max(...lengths)).toBeLessThan(2 * full);
+  expect([...store.list('room')]).toHaveLength(60_000);
+  store.close();
+});
+
 it('leaves nothing of what was deleted, wherever it lay, and all the rest', async () => {
   const directory = scratchDirectory();
   const store = open(directory);
