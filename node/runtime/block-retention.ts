@@ -19,6 +19,8 @@ const PROGRESS = 'retention-progress';
 const NEWEST = 'newest-of';
 /** record -> person | header: its body is not known here yet. */
 const UNREAD = 'bodies-unread';
+/** There as long as the node is stopped, if it has read every header that it holds. */
+const ALL_READ = 'bodies-read';
 /** owner -> person: to be deleted, until it is. */
 const LEAVING = 'leaving';
 /** person -> nothing: all that is hers is leaving. */
@@ -76,6 +78,12 @@ export class BlockRetention {
   #written = 0;
   /** Nothing leaves: known since it was looked for, until rows say otherwise. */
   #isIdle = false;
+  /**
+   * Whose a body is decides what may go, and a header is read when it or its anchor comes. A crash may have come between: then
+   * the records from this one on are looked at before anything is deleted. Undefined once none is left.
+   */
+  #unreadFrom: Uint8Array | undefined = NONE;
+  #isRecalled = false;
 
   constructor(init: BlockRetentionInit) {
     this.#init = init;
@@ -89,6 +97,7 @@ export class BlockRetention {
     this.#stopped = true;
     this.#cancel?.();
     await this.#work;
+    if (this.#unreadFrom === undefined) this.#init.store.writeSoon([[ALL_READ, HEIGHT, NONE]]);
   }
 
   /** Something was committed. */
@@ -119,12 +128,25 @@ export class BlockRetention {
   async #round(): Promise<void> {
     const { height, logger, clock } = this.#init;
     try {
+      this.#recall();
       while (!this.#stopped && this.#through() < height() && (await this.#walk())) await breathe(clock);
       await this.#leave();
     } catch (error) {
+      // Between an anchor and its header, it may be.
+      if (this.#reached !== height()) this.#unreadFrom = NONE;
       logger.warn({ code: errorCode(error) }, 'retention-waits');
       this.#schedule(RETRY_MS);
     }
+  }
+
+  #recall(): void {
+    const { store } = this.#init;
+    if (!this.#isRecalled && store.get(ALL_READ, HEIGHT) !== undefined) {
+      // After a crash it is not to be found.
+      store.delete(ALL_READ, HEIGHT);
+      this.#unreadFrom = undefined;
+    }
+    this.#isRecalled = true;
   }
 
   #through(): number {
@@ -239,16 +261,26 @@ export class BlockRetention {
   async #leave(): Promise<void> {
     const { store } = this.#init;
     this.#isIdle ||= TO_DO.every((room) => store.range(room, NONE, 1).length === 0);
+    // In between, new blocks are gone through: what they erase is refused at once.
+    if (!this.#isIdle && (await this.#readOn())) return this.wake();
     if (!this.#isIdle) await this.#letAll();
     if (store.get(UNSCRUBBED, HEIGHT) === undefined) return;
     if (store.scrub()) store.delete(UNSCRUBBED, HEIGHT);
     else this.#schedule(SCRUB_AGAIN_MS);
   }
 
+  /** Some more of the records that a crash may have left unread. Gives whether there were any. */
+  async #readOn(): Promise<boolean> {
+    if (this.#unreadFrom === undefined) return false;
+    const [rows = []] = this.#pages(UNREAD, this.#unreadFrom);
+    const last = rows.at(-1)?.[0];
+    this.#unreadFrom = last && after(last);
+    await this.#readAll(rows.map(([owner]) => owner));
+    return last !== undefined;
+  }
+
   async #letAll(): Promise<void> {
     const { store, links } = this.#init;
-    // Bodies that came after their records were agreed on: whose they are decides what may go.
-    for (const rows of this.#pages(UNREAD)) await this.#readAll(rows.map(([owner]) => owner));
     for (const rows of this.#pages(FORGETTING)) {
       for (const [person] of rows) {
         for (let owners = links.ownersBy(person); owners.length > 0; owners = links.ownersBy(person)) {
@@ -262,14 +294,13 @@ export class BlockRetention {
   }
 
   /** The rows of a room, some at a time: there may be one for every record that other nodes hold. */
-  *#pages(room: string): Generator<[key: Uint8Array, value: Uint8Array][]> {
-    let from: Uint8Array = NONE;
-    for (;;) {
+  *#pages(room: string, first: Uint8Array = NONE): Generator<[key: Uint8Array, value: Uint8Array][]> {
+    for (let from = first; ;) {
       const rows = this.#init.store.range(room, NONE, ROWS_AT_ONCE, from);
       const last = rows.at(-1)?.[0];
       if (last === undefined) return;
       yield rows;
-      from = concatBytes(last, Uint8Array.of(0));
+      from = after(last);
     }
   }
 
@@ -277,6 +308,8 @@ export class BlockRetention {
   async #let(owner: Uint8Array, person: Uint8Array): Promise<void> {
     const { store, onRelease, logger } = this.#init;
     if (this.#stopped) throw new Error('stopped');
+    // Its body may have come after the record was agreed on.
+    await this.#readAll([owner]);
     const going = this.#init.links.goingWith(owner);
     store.write(this.#init.links.erased(going));
     for (const { cid } of going) await this.#init.delete(cid);
@@ -292,11 +325,16 @@ export class BlockRetention {
 
   async #readAll(owners: readonly Uint8Array[]): Promise<void> {
     const step = inSlices(this.#init.clock);
-    for (let i = 0; i < owners.length; i += READ_AT_ONCE) {
-      await step();
-      const rows: PrivateRow[] = [];
-      for (const owner of owners.slice(i, i + READ_AT_ONCE)) rows.push(...(await this.#read(owner)));
-      if (rows.length > 0) this.#write(rows);
+    try {
+      for (let i = 0; i < owners.length; i += READ_AT_ONCE) {
+        await step();
+        const rows: PrivateRow[] = [];
+        for (const owner of owners.slice(i, i + READ_AT_ONCE)) rows.push(...(await this.#read(owner)));
+        if (rows.length > 0) this.#write(rows);
+      }
+    } catch (error) {
+      this.#unreadFrom = NONE;
+      throw error;
     }
   }
 
@@ -316,3 +354,5 @@ export class BlockRetention {
     return [...rows, [UNREAD, owner, null]];
   }
 }
+
+const after = (key: Uint8Array): Uint8Array => concatBytes(key, Uint8Array.of(0));

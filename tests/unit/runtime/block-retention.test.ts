@@ -203,6 +203,17 @@ describe('what a node keeps', () => {
     expect(await node.holds(body)).toBe(true);
   });
 
+  test('a body goes with its record also when the header came later, and nobody said so', async () => {
+    const [first, { recordId, header, body }] = [await upload(), await upload()];
+    const node = await openNode(clinic, [header]);
+    await clinic.maria.erasure.erase(clinic.maria.keys.id, [first.recordId]);
+    await node.follow();
+    await node.put(header);
+    await clinic.maria.erasure.erase(clinic.maria.keys.id, [recordId]);
+    await node.follow();
+    expect([await node.holds(header), await node.holds(body)]).toEqual([false, false]);
+  });
+
   test('a header goes with its record, whoever links it as something else', async () => {
     const node = await openNode(clinic);
     const { recordId, header } = await upload();
@@ -274,26 +285,28 @@ test('nothing is given out before the chain is done and a quorum has confirmed t
   expect(gate.isOpen()).toBe(true);
 });
 
-test('an erasure looks at every record whose body is not here, some at a time, and its clean-up at none', async () => {
+test('records whose bodies are not here are looked at once after a crash, some at a time, and by no other erasure', async () => {
   const store = openLedgerStore(scratchDirectory());
   const links = new BlockLinks(store);
   const id = (name: string | number): Uint8Array => sha256(utf8(String(name)));
   const asked = vi.fn(() => Promise.resolve(undefined));
   const ranges = vi.spyOn(store, 'range');
-  const retention = new BlockRetention({
-    store,
-    links,
-    clock: systemClock,
-    logger,
-    state: () => genesisState(genesisOf()),
-    height: () => 0,
-    decode: decodeTransaction,
-    bodyOf: asked,
-    delete: () => Promise.resolve(),
-    want: () => undefined,
-    linked: () => undefined,
-    onRelease: () => undefined,
-  });
+  const open = (): BlockRetention =>
+    new BlockRetention({
+      store,
+      links,
+      clock: systemClock,
+      logger,
+      state: () => genesisState(genesisOf()),
+      height: () => 0,
+      decode: decodeTransaction,
+      bodyOf: asked,
+      delete: () => Promise.resolve(),
+      want: () => undefined,
+      linked: () => undefined,
+      onRelease: () => undefined,
+    });
+  let retention = open();
   const elsewhere = concatBytes(id('maria'), linkOf('dag-cbor', utf8('a header')).bytes);
   const records = 1_200;
   store.write(Array.from({ length: records }, (_, i) => ['bodies-unread', id(i), elsewhere] as const));
@@ -310,6 +323,18 @@ test('an erasure looks at every record whose body is not here, some at a time, a
   retention.wake();
   await expect.poll(isClean).toBe(true);
   expect(asked).toHaveBeenCalledTimes(records);
+  const lookedAtBy = async (erased: number): Promise<number> => {
+    asked.mockClear();
+    store.put('leaving', id(erased), id('maria'));
+    retention = open();
+    retention.wake();
+    await expect.poll(isClean).toBe(true);
+    return asked.mock.calls.length;
+  };
+  await retention.stop();
+  expect(await lookedAtBy(1)).toBe(1);
+  // That one was not stopped.
+  expect(await lookedAtBy(2)).toBe(records);
   await retention.stop();
   store.close();
 });
