@@ -1,6 +1,7 @@
 import { compareBytes } from '#crypto';
 import type { MemberCopies } from './member-copies.ts';
 import type { OwnCopies } from './own-copies.ts';
+import { before, WORD_RECORDS } from './record-set.ts';
 
 /** Records whose copies one node makes before all are counted again. */
 const WORK_MAX = 1024;
@@ -27,7 +28,7 @@ export interface ShortRecord {
 
 export interface CensusInit {
   readonly self: Uint8Array;
-  readonly own: OwnCopies;
+  readonly own: Pick<OwnCopies, 'held' | 'gone'>;
   readonly others: readonly MemberCopies[];
   readonly isInReach: (member: MemberCopies) => boolean;
   readonly copies: number;
@@ -53,34 +54,56 @@ export class Census {
     return { short: this.#short, away: this.#away, lost: this.#lost };
   }
 
-  count(from: number, to: number): void {
+  /** A word of records at a time, so that a hundred million take a moment. `first` is where a word begins. */
+  count(first: number, to: number): void {
     const { own, others, copies, nowMs, awayMs } = this.#init;
-    for (let number = from; number < to; number += 1) {
-      if (own.gone.has(number)) continue;
-      const isOwn = own.held.has(number);
-      let counted = isOwn ? 1 : 0;
-      for (const member of others) if (member.counts(number, nowMs, awayMs)) counted += 1;
-      if (counted >= copies) continue;
-      this.#short += 1;
-      if (isOwn) this.#consider(number, copies - counted);
-      else this.#find(number);
+    // The records of a word with more than so many copies.
+    const moreThan = new Int32Array(copies);
+    for (let from = first; from < to; from += WORD_RECORDS) {
+      const held = own.held.word(from);
+      moreThan[0] = held;
+      for (let i = 1; i < copies; i += 1) moreThan[i] = 0;
+      for (const member of others) add(moreThan, member.counted(from, nowMs, awayMs));
+      const short = before(to, from) & ~own.gone.word(from) & ~(moreThan[copies - 1] ?? 0);
+      if (short === 0) continue;
+      this.#short += countOf(short);
+      this.#find(from, short & ~held);
+      for (let i = 0; i < WORD_RECORDS && this.work.length < WORK_MAX; i += 1) {
+        if ((((short & held) >>> i) & 1) === 0) continue;
+        this.#consider(from + i, moreThan.filter((word) => ((word >>> i) & 1) === 0).length);
+      }
     }
   }
 
   /** Each record falls to one of its holders in reach, by turns. */
   #consider(number: number, lacks: number): void {
-    if (this.work.length >= WORK_MAX) return;
     const { self, nowMs } = this.#init;
     const holders = [self, ...this.#near.filter((one) => one.holds(number)).map(({ id }) => id)];
     const turn = Math.floor(number / RUN) + Math.floor(nowMs / TURN_MS);
     if (holders.toSorted(compareBytes)[turn % holders.length] === self) this.work.push({ number, lacks });
   }
 
-  #find(number: number): void {
+  #find(from: number, lacking: number): void {
     const { others } = this.#init;
-    if (this.#near.some((member) => member.holds(number))) return;
-    const isAsked = this.#near.length === others.length && others.every(({ through }) => number < through);
-    if (isAsked) this.#lost += 1;
-    else this.#away += 1;
+    let [unheld, asked] = [lacking, this.#near.length === others.length ? -1 : 0];
+    for (const member of this.#near) {
+      unheld &= ~member.holding(from);
+      asked &= before(member.through, from);
+    }
+    this.#lost += countOf(unheld & asked);
+    this.#away += countOf(unheld & ~asked);
   }
+}
+
+/** One copy more of each record in `word`. */
+function add(moreThan: Int32Array, word: number): void {
+  for (let i = moreThan.length - 1; i >= 0; i -= 1)
+    moreThan[i] = (moreThan[i] ?? 0) | (i === 0 ? word : word & (moreThan[i - 1] ?? 0));
+}
+
+/** How many records a word has (Warren, Hacker's Delight, 5-1). */
+function countOf(word: number): number {
+  const pairs = word - ((word >>> 1) & 0x55555555);
+  const fours = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
+  return Math.imul((fours + (fours >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }

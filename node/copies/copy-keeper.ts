@@ -1,9 +1,9 @@
 import { randomBytes, randomInt } from 'node:crypto';
-import { DOMAIN, equalBytes, hash, sha256, toHex } from '#crypto';
+import { DOMAIN, equalBytes, hash, toHex } from '#crypto';
 import type { CID } from '#crypto';
 import type { CopyStatus } from '#node/client';
 import { NetworkError, replicaCount } from '#node/network';
-import { beginSlice, errorCode } from '#node/runtime';
+import { beginSlice, errorCode, inSlices } from '#node/runtime';
 import type { Clock, Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';
 import { Census } from './census.ts';
@@ -165,7 +165,7 @@ export class CopyKeeper {
         const { through, held } = this.#own;
         const marks = new Uint8Array(sectionsOf(through) * MARK_BYTES);
         for (let i = 0; i < sectionsOf(through); i += 1)
-          marks.set(sha256(held.section(i)).subarray(0, MARK_BYTES), i * MARK_BYTES);
+          marks.set(held.hashOf(i).subarray(0, MARK_BYTES), i * MARK_BYTES);
         return encodeCopies({ through, marks });
       }
       case 'section':
@@ -250,9 +250,10 @@ export class CopyKeeper {
     });
     const { living } = this.#own;
     const through = this.#settled();
+    const step = inSlices(clock);
     for (let from = 0; from < through; from += SECTION_RECORDS) {
       census.count(from, Math.min(through, from + SECTION_RECORDS));
-      await this.#pause(0);
+      await step();
     }
     const { short, away, lost } = census.result;
     this.#counts = [...this.#counts, { atMs: clock.now(), left: short - away - lost }].slice(-PACE_COUNTS);

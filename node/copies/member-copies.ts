@@ -1,4 +1,4 @@
-import { RecordSet, SECTION_RECORDS } from './record-set.ts';
+import { before, RecordSet, SECTION_RECORDS } from './record-set.ts';
 import { MARK_BYTES } from './copies-messages.ts';
 import type { CopiesSummary } from './copies-messages.ts';
 
@@ -14,8 +14,10 @@ export class MemberCopies {
   #through = 0;
   #marks: Uint8Array = new Uint8Array(0);
   #proofs: boolean[] = [];
+  #isDoubted = false;
   /** Records that it says to hold and could not prove. */
   readonly #refuted = new Set<number>();
+  readonly #refutedBits = new RecordSet();
   /** When it last said all that it holds; before that, when this node began to listen. */
   #confirmedAtMs: number;
   /** Full, or not willing for another reason: not asked to take copies before this time. */
@@ -36,7 +38,7 @@ export class MemberCopies {
 
   /** True when proofs fail so often that its word is worth nothing. */
   get isDoubted(): boolean {
-    return this.#proofs.filter((isGood) => !isGood).length > FAILED_MAX;
+    return this.#isDoubted;
   }
 
   /** Sections that differ from what is known here. */
@@ -51,7 +53,7 @@ export class MemberCopies {
   take({ marks, through }: CopiesSummary, expected: number, nowMs: number): void {
     this.#marks = marks;
     this.#through = through;
-    if (through >= expected) this.#confirmedAtMs = nowMs;
+    this.#told(expected, nowMs);
   }
 
   takeSection(index: number, bits: Uint8Array): void {
@@ -64,7 +66,13 @@ export class MemberCopies {
       this.#held.set(this.#through, isHeld);
       this.#through += 1;
     }
+    this.#told(expected, nowMs);
+  }
+
+  #told(expected: number, nowMs: number): void {
     if (this.#through >= expected) this.#confirmedAtMs = nowMs;
+    // It says so itself now, and may get them again.
+    for (const number of this.#refuted) if (!this.claims(number)) this.#refute(number, false);
   }
 
   /** It went away, and may come back with another disk. */
@@ -81,8 +89,14 @@ export class MemberCopies {
   /** Whether it could prove to have a record that it says to hold. */
   proved(number: number, isGood: boolean): void {
     this.#proofs = [...this.#proofs, isGood].slice(-PROOFS_KEPT);
-    if (isGood) this.#refuted.delete(number);
-    else if (this.#refuted.size < REFUTED_MAX) this.#refuted.add(number);
+    this.#isDoubted = this.#proofs.filter((one) => !one).length > FAILED_MAX;
+    if (isGood ? this.#refuted.has(number) : this.#refuted.size < REFUTED_MAX) this.#refute(number, !isGood);
+  }
+
+  #refute(number: number, isRefuted: boolean): void {
+    this.#refutedBits.set(number, isRefuted);
+    if (isRefuted) this.#refuted.add(number);
+    else this.#refuted.delete(number);
   }
 
   /** A record that it could not prove to have when it was asked last. */
@@ -96,16 +110,21 @@ export class MemberCopies {
   }
 
   holds(number: number): boolean {
-    if (!this.claims(number)) this.#refuted.delete(number);
     return this.claims(number) && !this.isDoubted && !this.#refuted.has(number);
   }
 
+  /** As `holds`, of the word of records that begins at `from`. */
+  holding(from: number): number {
+    if (this.#isDoubted) return 0;
+    return this.#held.word(from) & before(this.#through, from) & ~this.#refutedBits.word(from);
+  }
+
   /**
-   * Whether a copy is to be counted: of a member that is away, or has just begun to look at its disk, what it had.
-   * `awayMs`: after so long without its word nothing of that counts.
+   * Of such a word, the copies that are to be counted: of a member that is away, or has just begun to look at its disk, what
+   * it had. `awayMs`: after so long without its word nothing of that counts.
    */
-  counts(number: number, nowMs: number, awayMs: number): boolean {
-    const isRecent = nowMs - this.#confirmedAtMs < awayMs;
-    return number < this.#through ? this.holds(number) && isRecent : isRecent && !this.isDoubted;
+  counted(from: number, nowMs: number, awayMs: number): number {
+    const isGood = nowMs - this.#confirmedAtMs < awayMs && !this.#isDoubted;
+    return isGood ? this.holding(from) | ~before(this.#through, from) : 0;
   }
 }

@@ -1,15 +1,31 @@
+import { sha256 } from '#crypto';
+
 /** Records of one section: what nodes tell each other at a time, 8 KiB of bits. */
 export const SECTION_RECORDS = 65_536;
 const SECTION_BYTES = SECTION_RECORDS / 8;
+/** Records that are looked at together: the bits of one number, the first record lowest. */
+export const WORD_RECORDS = 32;
 const EMPTY = new Uint8Array(SECTION_BYTES);
 
 /** A set of records by their numbers, one bit each: a million are 125 KB. */
 export class RecordSet {
   readonly #sections: Uint8Array[] = [];
+  /** Of sections that have not changed since. */
+  readonly #hashes = new Map<number, Uint8Array>();
 
   has(number: number): boolean {
     const byte = this.#sections[sectionOf(number)]?.[(number % SECTION_RECORDS) >>> 3] ?? 0;
     return (byte & (1 << (number & 7))) !== 0;
+  }
+
+  /** The word of records that begins at `from`, a multiple of its length. */
+  word(from: number): number {
+    const bits = this.#sections[sectionOf(from)];
+    if (bits === undefined) return 0;
+    const at = (from & (SECTION_RECORDS - 1)) >>> 3;
+    return (
+      (bits[at] ?? 0) | ((bits[at + 1] ?? 0) << 8) | ((bits[at + 2] ?? 0) << 16) | ((bits[at + 3] ?? 0) << 24)
+    );
   }
 
   set(number: number, isIn: boolean): void {
@@ -25,6 +41,12 @@ export class RecordSet {
     return this.#sections[index] ?? EMPTY;
   }
 
+  hashOf(index: number): Uint8Array {
+    const hash = this.#hashes.get(index) ?? sha256(this.section(index));
+    this.#hashes.set(index, hash);
+    return hash;
+  }
+
   /** Takes a section over; what `bits` lacks at its end is not in the set. */
   replace(index: number, bits: Uint8Array): void {
     const own = this.#writable(index);
@@ -34,12 +56,20 @@ export class RecordSet {
 
   clear(): void {
     this.#sections.length = 0;
+    this.#hashes.clear();
   }
 
   #writable(index: number): Uint8Array {
+    this.#hashes.delete(index);
     while (this.#sections.length <= index) this.#sections.push(new Uint8Array(SECTION_BYTES));
     return this.#sections[index] ?? EMPTY;
   }
+}
+
+/** Of the word that begins at `from`, the records before `end`. */
+export function before(end: number, from: number): number {
+  if (end - from >= WORD_RECORDS) return -1;
+  return end <= from ? 0 : ~(-1 << (end - from));
 }
 
 export function sectionOf(number: number): number {
