@@ -8,7 +8,7 @@ import type { Clock, Logger } from '#node/runtime';
 import type { LedgerStore } from '#storage';
 import { Census } from './census.ts';
 import { decodeCopiesRequest, decodeProof, encodeCopies, MARK_BYTES } from './copies-messages.ts';
-import { copyJobs } from './copy-work.ts';
+import { Budget, copyJobs } from './copy-work.ts';
 import type { CopyJob } from './copy-work.ts';
 import type { MemberCopies } from './member-copies.ts';
 import { MemberWatch } from './member-watch.ts';
@@ -19,13 +19,15 @@ import { SECTION_RECORDS, sectionsOf } from './record-set.ts';
 
 /** A member that has not said for so long what it holds is replaced as a holder. */
 export const HOLDER_AWAY_MS = 10 * 60_000;
-/** What one node sends to make copies, in bytes a second. */
-export const COPY_BYTES_A_SECOND = 8 * 1024 * 1024;
 const ROUND_MS = 10_000;
 /** Younger records count as held: their last copies are on the way, and the others have not told of them yet. */
 const YOUNG_MS = 15_000;
 /** After a block: copies that were under way when it was made arrive meanwhile. */
 const SETTLE_MS = 2_000;
+/** The more records, the longer until they are counted again: so that takes a fortieth of the time at most. */
+const RECORDS_A_MS = 10_000;
+/** How old what is known of the disk may be after a crash. */
+const KEPT_MS = 10 * 60_000;
 const ASK_TIMEOUT_MS = 20_000;
 const JOBS_AT_ONCE = 4;
 const UNWILLING_MS = 30_000;
@@ -72,6 +74,7 @@ export class CopyKeeper {
   #round: Promise<void> = Promise.resolve();
   #cancel: (() => void) | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
+  #keptAtMs: number;
   #status: CopyStatus | undefined;
   /** How many records had been looked at when. */
   readonly #looks: { readonly atMs: number; readonly through: number }[] = [];
@@ -80,6 +83,7 @@ export class CopyKeeper {
   constructor(init: CopyKeeperInit) {
     this.#init = init;
     const { register, clock, self } = init;
+    this.#keptAtMs = clock.now();
     this.#own = new OwnCopies(init);
     this.#watch = new MemberWatch({
       ...init,
@@ -103,13 +107,13 @@ export class CopyKeeper {
     this.#stopping.abort();
     this.#cancel?.();
     await this.#round;
-    this.#own.keep();
+    this.#own.keep(true);
   }
 
   /** Numbers the records of new blocks while these are in memory, and looks for them a little later. */
   committed(): void {
     if (!this.#stopping.signal.aborted) this.#init.register.follow();
-    this.wake();
+    this.wake(Math.max(SETTLE_MS, this.#own.through / RECORDS_A_MS));
   }
 
   /** Something was committed, or somebody came or went. */
@@ -195,6 +199,7 @@ export class CopyKeeper {
       isBusy = await this.#lookAround();
       await Promise.all(this.#near().map(async (member) => this.#follow(member, expected)));
       this.#watch.note();
+      this.#keep();
       const work = isBusy ? [] : await this.#count();
       if (isReady()) {
         isBusy = (await this.#copy(work)) || isBusy;
@@ -205,6 +210,13 @@ export class CopyKeeper {
       logger.warn({ code: errorCode(error) }, 'copies-wait');
     }
     this.wake(isBusy ? 0 : ROUND_MS);
+  }
+
+  #keep(): void {
+    const nowMs = this.#init.clock.now();
+    if (Math.abs(nowMs - this.#keptAtMs) < KEPT_MS) return;
+    this.#keptAtMs = nowMs;
+    this.#own.keep(false);
   }
 
   /** Numbers what was committed and looks whether it is here. Gives whether something is left to be looked at. */
@@ -365,23 +377,6 @@ export class CopyKeeper {
     signal.removeEventListener('abort', end);
     cancel();
     signal.throwIfAborted();
-  }
-}
-
-/** How much was sent, and how long to wait so that it is not too fast. */
-class Budget {
-  readonly #clock: Clock;
-  readonly #fromMs: number;
-  spent = 0;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-    this.#fromMs = clock.now();
-  }
-
-  spend(bytes: number): number {
-    this.spent += bytes;
-    return Math.max(0, (this.spent * 1000) / COPY_BYTES_A_SECOND - (this.#clock.now() - this.#fromMs));
   }
 }
 

@@ -1,10 +1,13 @@
 import { toHex } from '#crypto';
 import type { CID } from '#crypto';
+import type { Clock } from '#node/runtime';
 import { placement } from '#storage';
 import type { ShortRecord } from './census.ts';
 import type { MemberCopies } from './member-copies.ts';
 import type { KeptRecord } from './record-register.ts';
 
+/** What one node sends to make copies, in bytes a second. */
+export const COPY_BYTES_A_SECOND = 8 * 1024 * 1024;
 /** What goes to a holder at a time: the headers of one receipt, and so much of bodies that it is read back in time. */
 const HEADERS_MAX = 64;
 const BYTES_MAX = 16 * 1024 * 1024;
@@ -51,4 +54,21 @@ export async function copyJobs(
     }
   }
   return jobs;
+}
+
+/** How much was sent, and how long to wait so that it is not too fast. */
+export class Budget {
+  readonly #clock: Clock;
+  readonly #fromMs: number;
+  spent = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#fromMs = clock.now();
+  }
+
+  spend(bytes: number): number {
+    this.spent += bytes;
+    return Math.max(0, (this.spent * 1000) / COPY_BYTES_A_SECOND - (this.#clock.now() - this.#fromMs));
+  }
 }

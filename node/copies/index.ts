@@ -5,8 +5,9 @@ export {
   COPIES_REQUEST_BYTES_MAX,
   encodeCopies,
 } from './copies-messages.ts';
-export { COPY_BYTES_A_SECOND, CopyKeeper, HOLDER_AWAY_MS } from './copy-keeper.ts';
+export { CopyKeeper, HOLDER_AWAY_MS } from './copy-keeper.ts';
 export type { CopyKeeperInit } from './copy-keeper.ts';
+export { COPY_BYTES_A_SECOND } from './copy-work.ts';
 export { ownBoxes } from './own-box.ts';
 export { RecordRegister } from './record-register.ts';
 export { Scrub, SCRUB_BYTES_A_SECOND } from './scrub.ts';
