@@ -1,3 +1,4 @@
+import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { StorageError } from './storage-error.ts';
 
@@ -5,6 +6,17 @@ import { StorageError } from './storage-error.ts';
 export const DISK_RESERVE_BYTES = 512 * 1024 * 1024;
 /** How long one look at the disk counts. */
 const LOOK_MS = 1_000;
+/** What one more file counts for, so that the reserve is 8,192 of them as well. */
+const FILE_BYTES = 64 * 1024;
+
+/** Small blocks use up the files (inodes) of a disk before its bytes. One that makes them as needed says that it has none. */
+export const roomOf = ({
+  bavail,
+  bsize,
+  files,
+  ffree,
+}: Pick<StatsFs, 'bavail' | 'bsize' | 'files' | 'ffree'>): number =>
+  Math.min(bavail * bsize, files === 0 ? Number.POSITIVE_INFINITY : ffree * FILE_BYTES);
 
 /** Refuses uploads before the disk is full, so that what was agreed can always be written. */
 export class DiskSpace {
@@ -19,8 +31,7 @@ export class DiskSpace {
   }
 
   async freeBytes(): Promise<number> {
-    const { bavail, bsize } = await statfs(this.#directory);
-    return bavail * bsize;
+    return roomOf(await statfs(this.#directory));
   }
 
   /** @throws StorageError `disk-full` when less than the reserve would be left */
