@@ -12,6 +12,15 @@ const CANDIDATES = [
   String.raw`C:\Program Files\Google\Chrome\Application\chrome.exe`,
 ];
 
+const FEATURES_OFF = [
+  // Playwright's own: of two such lists Chromium takes the last alone.
+  'AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable',
+  'LensOverlay,MediaRouter,PaintHolding,ThirdPartyStoragePartitioning,AvoidCorsURLLoaderRestartOnRedirect',
+  'OptimizationHints,NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch',
+  // Every window would start a process for the suggestions of its address bar: more than a second of a core.
+  'WebUIOmniboxPopup,WebUIOmniboxAimPopup',
+];
+
 /** Quiet ones: nothing that a browser does for itself may look like traffic of the page. */
 const FLAGS = [
   '--headless',
@@ -24,6 +33,7 @@ const FLAGS = [
   '--disable-sync',
   '--disable-default-apps',
   '--disable-domain-reliability',
+  `--disable-features=${FEATURES_OFF.join(',')}`,
 ];
 
 /**
