@@ -6,6 +6,7 @@ import { Cast } from './cast.ts';
 import { chartOf } from './clinic-chart.ts';
 import { nameOf, profileOf } from './clinic-people.ts';
 import type { ClinicPerson } from './clinic-people.ts';
+import { WEARABLE_DAYS } from './clinic-plan.ts';
 import type { ClinicPlan } from './clinic-plan.ts';
 import { documentsOf } from './clinic-documents.ts';
 import { playEmergencies } from './play-emergencies.ts';
@@ -24,12 +25,21 @@ export interface Stage {
   tell(sentence: string): void;
 }
 
+/** What costs most, for who needs less of it. */
+export interface Savings {
+  /** Accounts that get a passphrase; all unless said. */
+  signingIn?: readonly string[];
+  /** The last days alone of the month of the wearables. */
+  wearableDays?: number;
+}
+
 /** Plays the whole clinic on a running network. */
 export async function playClinic(
   dataDir: string,
   devnet: DevnetPlan,
   plan: ClinicPlan,
   io: Pick<CliIo, 'out' | 'signal'>,
+  { signingIn, wearableDays }: Savings,
 ): Promise<void> {
   const begun = performance.now();
   const stage: Stage = {
@@ -41,21 +51,22 @@ export async function playClinic(
   };
   await playPeople(stage);
   // Passphrases take a core some seconds; the network is busy with other things meanwhile.
-  const accounts = openAccounts(stage.cast, [...plan.people, ...plan.administrators], io.signal);
-  await Promise.all([accounts, playCare(stage)]);
-  stage.tell(
-    `${plan.people.length + plan.administrators.length} people can sign in with name and passphrase`,
+  const people = [...plan.people, ...plan.administrators].filter(
+    ({ account }) => signingIn?.includes(account) ?? true,
   );
+  const accounts = openAccounts(stage.cast, people, io.signal);
+  await Promise.all([accounts, playCare(stage, wearableDays)]);
+  stage.tell(`${people.length} people can sign in with name and passphrase`);
   await playLastDecisions(stage);
 }
 
 /** Everything between the applications and the last decisions. */
-async function playCare(stage: Stage): Promise<void> {
+async function playCare(stage: Stage, wearableDays = WEARABLE_DAYS): Promise<void> {
   // Before the assignments: the keys that a patient then seals are for her guardians too.
   await playGuardians(stage);
   await playAssignments(stage);
   await playCharts(stage);
-  await Promise.all([playWearables(stage), playDocuments(stage)]);
+  await Promise.all([playWearables(stage, wearableDays), playDocuments(stage)]);
   await playMessages(stage);
   await playGrants(stage);
   await playRequests(stage);
@@ -175,7 +186,8 @@ async function playCharts({ cast, plan, tell, signal }: Stage): Promise<void> {
   );
 }
 
-async function playWearables({ cast, plan, tell, signal }: Stage): Promise<void> {
+async function playWearables({ cast, plan, tell, signal }: Stage, days: number): Promise<void> {
+  const startMs = plan.endMs - days * 24 * 3_600_000;
   const counts = await Promise.all(
     plan.wearables.map(async ({ patient: account, device: name }) => {
       const home = plan.people.find((person) => person.account === account)?.home ?? '';
@@ -185,12 +197,11 @@ async function playWearables({ cast, plan, tell, signal }: Stage): Promise<void>
       const answer = deviceAnswer(client.backend, { chainId: client.chainId, patient }, device.keys);
       const enrolled = { ...answer, categories: ['vital-signs'], months: plan.months };
       await client.care.enrolDevice(enrolled, { signal });
-      const records = wearableMonth({ ...plan, device: name, patient, writer: device.keys.id });
+      const records = wearableMonth({ ...plan, startMs, device: name, patient, writer: device.keys.id });
       await device.client().records.upload({ patient, records }, { signal });
       return records.length;
     }),
   );
-  const days = Math.round((plan.endMs - plan.startMs) / (24 * 3_600_000));
   const objects = counts.reduce((sum, count) => sum + count, 0);
   tell(`${days} days of ${plan.wearables.length} wearables: ${objects} objects of a day and sign each`);
 }

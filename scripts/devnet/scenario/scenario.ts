@@ -10,6 +10,7 @@ import { Cast } from './cast.ts';
 import { administratorsOf } from './clinic-people.ts';
 import { planClinic, requireClinicHomes } from './clinic-plan.ts';
 import { playClinic } from './play-clinic.ts';
+import type { Savings } from './play-clinic.ts';
 import { SCENARIOS } from './scenario-names.ts';
 import type { Scenario } from './scenario-names.ts';
 
@@ -45,7 +46,12 @@ export function requireHomes(scenario: Scenario, plan: DevnetPlan): void {
  */
 export async function playScenario(
   scenario: Scenario,
-  init: { dataDir: string; plan: DevnetPlan; io: Pick<CliIo, 'out' | 'signal'>; nowMs: number },
+  init: {
+    dataDir: string;
+    plan: DevnetPlan;
+    io: Pick<CliIo, 'out' | 'signal'>;
+    nowMs: number;
+  } & Savings,
 ): Promise<void> {
   const { dataDir, plan, io, nowMs } = init;
   const played = requireState(dataDir).scenario;
@@ -53,7 +59,7 @@ export async function playScenario(
   io.out(`scenario ${scenario}:\n`);
   const begun = performance.now();
   try {
-    if (scenario === 'clinic') await playClinic(dataDir, plan, planClinic(plan, nowMs), io);
+    if (scenario === 'clinic') await playClinic(dataDir, plan, planClinic(plan, nowMs), io, init);
     else await playEmpty(dataDir, plan, io);
   } catch (cause) {
     if (io.signal.aborted) throw cause;
