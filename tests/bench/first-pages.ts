@@ -13,7 +13,7 @@ export const FIRST_PAGES: [string, string, (context: WorkerContext) => Promise<u
   [
     'administrator: home',
     'administrator 0 0',
-    (context) => administratorCalls['administrator.home'](context, undefined),
+    (context) => administratorCalls['administrator.home'](context),
   ],
   [
     'administrator: people',

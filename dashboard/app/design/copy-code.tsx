@@ -2,8 +2,8 @@ import { useState } from 'preact/hooks';
 import { t } from '../words/translate.ts';
 import { Button } from './button.tsx';
 
-/** A code in full, with a button that copies it. */
-export function CopyCode({ code, label }: { code: string; label: string }) {
+/** A code in full, with a button that copies it; `isBare`: the button alone, for a code that stands there already. */
+export function CopyCode({ code, label, isBare }: { code: string; label: string; isBare?: boolean }) {
   const [outcome, setOutcome] = useState<'copied' | 'failed'>();
   const copy = (): void => {
     navigator.clipboard.writeText(code).then(
@@ -13,7 +13,7 @@ export function CopyCode({ code, label }: { code: string; label: string }) {
   };
   return (
     <div class="copy-code">
-      <code translate={false} dir="ltr">
+      <code translate={false} dir="ltr" hidden={isBare}>
         {code}
       </code>
       <Button kind="secondary" onClick={copy} label={`${t('design.copy')}: ${label}`}>

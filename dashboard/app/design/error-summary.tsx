@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../words/translate.ts';
 
@@ -5,6 +6,28 @@ import { t } from '../words/translate.ts';
 export interface Problem {
   field: string;
   text: string;
+}
+
+/** A problem, or none: a check is a list of these. */
+export const problemIf = (isWrong: boolean, field: string, text: string): Problem[] =>
+  isWrong ? [{ field, text }] : [];
+
+/** A form that checks itself and is sent nowhere by the browser; what is wrong stands at its top. */
+export function Form(props: {
+  onSubmit: () => unknown;
+  problems?: readonly Problem[];
+  children: ComponentChildren;
+}) {
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    props.onSubmit();
+  };
+  return (
+    <form class="stack" noValidate onSubmit={submit}>
+      <ErrorSummary problems={props.problems ?? []} />
+      {props.children}
+    </form>
+  );
 }
 
 /** All problems of a form at its top, each leading to its field. Takes the focus as it appears. */

@@ -4,9 +4,10 @@ import type { CallError } from '../worker/call-error.ts';
 import { Button } from './button.tsx';
 import { Data } from './data.tsx';
 
-/** What happened, what is safe, what to do, and the code under which it is documented. */
-export function Failure({ error, onRetry }: { error: CallError; onRetry?: () => void }) {
-  useErrorWords();
+/** What happened, what is safe, what to do, and the code under which it is documented; nothing while nothing failed. */
+export function Failure({ error, onRetry }: { error: CallError | undefined; onRetry?: () => void }) {
+  useErrorWords(error !== undefined);
+  if (error === undefined) return null;
   return (
     <div class="failure" role="alert">
       <p class="failure-what">{error.what}</p>
@@ -30,13 +31,14 @@ export function Failure({ error, onRetry }: { error: CallError; onRetry?: () => 
 }
 
 /** The words for refusals come with the first of them; until then, or without the node, those that are always here. */
-function useErrorWords(): void {
+function useErrorWords(isNeeded: boolean): void {
   const chosen = language.value;
   const [, setLoaded] = useState<string>();
   useEffect(() => {
+    if (!isNeeded) return;
     void loadWords(['errors']).then(
       () => setLoaded(chosen),
       () => undefined,
     );
-  }, [chosen]);
+  }, [chosen, isNeeded]);
 }

@@ -4,7 +4,7 @@ export type { ButtonKind } from './button.tsx';
 export { CopyCode } from './copy-code.tsx';
 export { Dialog } from './dialog.tsx';
 export { DraftNote } from './draft-note.tsx';
-export { ErrorSummary } from './error-summary.tsx';
+export { ErrorSummary, Form, problemIf } from './error-summary.tsx';
 export type { Problem } from './error-summary.tsx';
 export { Failure } from './failure.tsx';
 export { CheckboxesField, RadiosField } from './choices.tsx';
@@ -13,6 +13,7 @@ export { DateField, FileField, SelectField, TextArea, TextField } from './field.
 export { Loading, Progress, stepText } from './loading.tsx';
 export { Empty, Notice, Tag } from './notice.tsx';
 export type { Tone } from './notice.tsx';
+export { Outcome } from './outcome.tsx';
 export { Heading, Page, Panel } from './page.tsx';
 export { PatientBanner } from './patient-banner.tsx';
 export { Plot } from './plot.tsx';

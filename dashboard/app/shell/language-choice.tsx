@@ -1,4 +1,5 @@
 import { chooseLanguage, language, t } from '../words/translate.ts';
+import type { Language } from '../words/words.ts';
 
 /** The two languages by their own names; the page changes without being loaded anew, what was typed stays. */
 export function LanguageChoice() {
@@ -7,7 +8,7 @@ export function LanguageChoice() {
       <span class="hidden">{t('shell.language')}</span>
       <select
         value={language.value === 'ar' ? 'ar' : 'en'}
-        onChange={(event) => void chooseLanguage(event.currentTarget.value === 'ar' ? 'ar' : 'en')}
+        onChange={(event) => void chooseLanguage(event.currentTarget.value as Language)}
       >
         <option value="en" lang="en">
           {t('shell.language.en')}

@@ -34,7 +34,7 @@ export function RecoveryWarning() {
       <p>
         {t('account.taken.text')} <Time atMs={state.value.finishFromMs} />
       </p>
-      {stop.error === undefined ? null : <Failure error={stop.error} />}
+      <Failure error={stop.error} />
       <div class="actions">
         <Button kind="danger" isBusy={stop.isRunning} onClick={() => void run()}>
           {t('account.taken.stop')}

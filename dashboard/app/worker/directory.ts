@@ -1,4 +1,4 @@
-import { equalBytes, fromHex, personIdOf, toHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
 import type { Person } from '#consensus/ledger';
 import { ClientError } from '#node/client';
@@ -8,35 +8,50 @@ import { institutionWith } from './institutions.ts';
 /** What somebody is called, as far as the reader may know it: empty when not. */
 export async function nameOf(client: PhrClient, person: Person, options: CallOptions): Promise<string> {
   const profile = await profileOf(client, person, options);
-  if (profile === null) return seatOf(client, person);
+  if (profile === null) return '';
   return person.role === 'patient'
     ? `${profile.family.toUpperCase()}, ${profile.given}`
     : `${profile.given} ${profile.family}`;
 }
 
-/** First administrators never applied, so they have no profile: institution and seat name them, `north 1`. */
-function seatOf(client: PhrClient, { id, home, role }: Person): string {
-  if (role !== 'administrator') return '';
-  const institution = institutionWith(client, home);
-  const seat = institution?.administrators.findIndex((keys) => equalBytes(personIdOf(keys), id)) ?? -1;
-  return institution === undefined || seat < 0 ? '' : `${institution.name} ${seat + 1}`;
+/** Somebody as far as the reader may know them. Role and home describe who has no name here, as first administrators have none. */
+export interface Who {
+  /** Hex. */
+  id: string;
+  name: string;
+  /** Empty, as the others, for an id that is nobody's. */
+  role: string;
+  home: string;
 }
 
-/** Names of several people and devices by id (hex), read under one head; empty where the reader can not know it. */
+/** Several people and devices by id (hex), read under one head. */
+export async function whoAre(
+  client: PhrClient,
+  ids: readonly string[],
+  options: CallOptions,
+): Promise<(id: string) => Who> {
+  const distinct = [...new Set(ids)].map((id) => fromHex(id));
+  const { get } = await client.read(distinct.map(stateKeys.person), options);
+  const known = new Map<string, Omit<Who, 'id'>>();
+  await Promise.all(
+    distinct.map(async (id) => {
+      const person = readPerson(get, id);
+      if (person === undefined) return;
+      const name = await nameOf(client, person, options);
+      known.set(toHex(id), { name, role: person.role, home: institutionName(client, person.home) });
+    }),
+  );
+  return (id) => ({ id, name: '', role: '', home: '', ...known.get(id) });
+}
+
+/** Their names alone; empty where the reader can not know it. */
 export async function namesOf(
   client: PhrClient,
   ids: readonly string[],
   options: CallOptions,
 ): Promise<Map<string, string>> {
-  const distinct = [...new Set(ids)].map((id) => fromHex(id));
-  const proven = await client.read(distinct.map(stateKeys.person), options);
-  const named = await Promise.all(
-    distinct.map(async (id): Promise<[string, string]> => {
-      const person = readPerson(proven.get, id);
-      return [toHex(id), person === undefined ? '' : await nameOf(client, person, options)];
-    }),
-  );
-  return new Map(named);
+  const who = await whoAre(client, ids, options);
+  return new Map(ids.map((id) => [id, who(id).name]));
 }
 
 /** The profile, as far as the reader may open it; one that its owner spoilt counts as none. */

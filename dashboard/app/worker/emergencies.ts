@@ -3,7 +3,8 @@ import type { Emergency, EmergencyPhase, Person } from '#consensus/ledger';
 import { readPerson, stateKeys, verdictOf } from '#consensus/ledger';
 import { ClientError, mapConcurrently, mayReview } from '#node/client';
 import type { CallOptions, PhrClient } from '#node/client';
-import { idOf, institutionName, namesOf } from './directory.ts';
+import { idOf, institutionName, whoAre } from './directory.ts';
+import type { Who } from './directory.ts';
 import type { WorkerContext } from './context.ts';
 import { reasonIn } from './emergency-text.ts';
 import { timesAt } from './block-times.ts';
@@ -31,14 +32,14 @@ export interface EmergencyLine {
   requestedHeight: number;
   lifetimeMs: number;
   phase: string;
-  countersignedBy: string;
+  countersignedBy: Who | null;
   expiresAtMs: number | null;
   /** Null unless somebody ended it; 0 when the time is out of reach. */
   endedAtMs: number | null;
   /** One review against it counts. */
   verdict: string | null;
   /** Everybody who reviewed it. */
-  reviewedBy: string;
+  reviewedBy: Who[];
   /** What the reader may do about it now; the ledger decides again. */
   may: { countersign: boolean; end: boolean; review: boolean };
 }
@@ -96,13 +97,13 @@ export async function emergencyLines(
       id === null ? [] : [id],
     ),
   );
-  const names = await namesOf(client, ids.map(toHex), options);
+  const who = await whoAre(client, ids.map(toHex), options);
   const texts = await mapConcurrently(concerns, async ({ emergency: { id, text } }) =>
     text === null ? null : await reasonOf(client, id, options),
   );
   const ends = concerns.flatMap(({ emergency }) => emergency.endedHeight ?? []);
   const timeOf = await timesAt(client, ends, options);
-  const nameOf = (id: Uint8Array | null): string => (id === null ? '' : (names.get(toHex(id)) ?? ''));
+  const nameOf = (id: Uint8Array): string => who(toHex(id)).name;
   const lines = concerns.map(({ emergency: one, doctor, patient, may }, i) => ({
     id: toHex(one.id),
     patient: toHex(one.patient),
@@ -118,12 +119,11 @@ export async function emergencyLines(
     requestedHeight: one.height,
     lifetimeMs: one.lifetimeMs,
     phase: one.phase,
-    countersignedBy:
-      one.countersignedBy === null ? '' : nameOr(nameOf(one.countersignedBy), one.countersignedBy),
+    countersignedBy: one.countersignedBy === null ? null : who(toHex(one.countersignedBy)),
     expiresAtMs: one.expiresAtMs,
     endedAtMs: one.endedHeight === null ? null : timeOf(one.endedHeight),
     verdict: verdictOf(one.reviews),
-    reviewedBy: one.reviews.map(({ by }) => nameOr(nameOf(by), by)).join(', '),
+    reviewedBy: one.reviews.map(({ by }) => who(toHex(by))),
     may: { countersign: may.countersign, end: may.end, review: may.review },
   }));
   return { lines, older };
@@ -143,8 +143,6 @@ export async function reasonOf(
     throw error;
   }
 }
-
-const nameOr = (name: string, id: Uint8Array): string => (name === '' ? toHex(id).slice(0, 16) : name);
 
 /** The ledger's rules (LEDGER.md, Kinds), so that no button is shown that it would refuse. */
 function mayDo(

@@ -59,7 +59,7 @@ const PAGES: Readonly<Record<string, Page>> = {
     home: 1,
     requestsMax: 22,
     kilobytesMax: 240,
-    open: (context) => administratorCalls['administrator.home'](context, undefined),
+    open: (context) => administratorCalls['administrator.home'](context),
   },
   'administrator: people': {
     who: 'administrator 1 0',
@@ -73,7 +73,7 @@ const PAGES: Readonly<Record<string, Page>> = {
     home: 1,
     requestsMax: 4,
     kilobytesMax: 10,
-    open: (context) => administratorCalls['administrator.queue'](context, undefined),
+    open: (context) => administratorCalls['administrator.queue'](context),
   },
   'administrator: emergencies': {
     who: 'administrator 1 0',

@@ -78,7 +78,7 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'doctor.shared-open': ['pages/doctor/opened-share.tsx', 'agreed'],
   'doctor.shared-holds': ['pages/doctor/opened-share.tsx', 'agreed'],
   'doctor.open-emergency': ['pages/doctor/opened-share.tsx', 'agreed'],
-  'researcher.ask': ['pages/researcher/ask.tsx', 'agreed'],
+  'researcher.ask': ['pages/researcher/sending.tsx', 'agreed'],
   'administrator.decide': ['pages/administrator/decide.tsx', 'agreed'],
   'administrator.assign': ['pages/administrator/assign.tsx', 'agreed'],
   'administrator.end-assignment': ['pages/administrator/person.tsx', 'agreed'],

@@ -29,8 +29,7 @@ const of = (context: WorkerContext | undefined): WorkerContext => {
   return context;
 };
 const pair = () => ({ patient, guardian });
-const office = async (who = first) =>
-  await administratorCalls['administrator.guardianships'](of(who), undefined);
+const office = async (who = first) => await administratorCalls['administrator.guardianships'](of(who));
 const act = async (who: WorkerContext | undefined, what: 'confirm' | 'end') =>
   await administratorCalls['administrator.guardian-act'](of(who), { act: what, ...pair() });
 const propose = async () =>

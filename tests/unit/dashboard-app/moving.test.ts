@@ -57,14 +57,14 @@ describe("a patient's move on the pages", () => {
     const askedMs = (await pia.chain.block(height)).header.time;
     expect((await viewOf()).wish).toMatchObject({ name: 'institution 2', askedMs, isDue: false });
     const id = toHex(pia.keys.id);
-    const { coming, leaving } = await administratorCalls['administrator.moves'](south, undefined);
+    const { coming, leaving } = await administratorCalls['administrator.moves'](south);
     expect(coming).toMatchObject([{ id, name: 'SØRENSEN, Pia', institution: 'institution 0', isDue: false }]);
     expect(leaving).toEqual([]);
     expect(await administratorCalls['administrator.move'](south, { id })).toMatchObject({
       profile: PROFILE,
       isStopped: false,
     });
-    const seen = await administratorCalls['administrator.moves'](north, undefined);
+    const seen = await administratorCalls['administrator.moves'](north);
     expect(seen).toMatchObject({ coming: [], leaving: [{ id, institution: 'institution 2' }] });
     expect(await failure(administratorCalls['administrator.move'](north, { id }))).toBe('not-found');
     expect(await failure(administratorCalls['administrator.receive'](south, { id, identifiers: [] }))).toBe(
@@ -72,7 +72,7 @@ describe("a patient's move on the pages", () => {
     );
     await patientCalls['patient.stay'](her, undefined);
     expect((await viewOf()).wish).toBeNull();
-    expect((await administratorCalls['administrator.moves'](south, undefined)).coming).toEqual([]);
+    expect((await administratorCalls['administrator.moves'](south)).coming).toEqual([]);
     expect(await failure(patientCalls['patient.stay'](her, undefined))).toBe('move-unknown');
   });
 
@@ -88,7 +88,7 @@ describe("a patient's move on the pages", () => {
     expect((await viewOf()).home.name).toBe('institution 2');
     const { people } = await administratorCalls['administrator.people'](south, { role: '', limit: 50 });
     expect(people.map((one) => one.id)).toContain(id);
-    expect((await administratorCalls['administrator.moves'](south, undefined)).coming).toEqual([]);
+    expect((await administratorCalls['administrator.moves'](south)).coming).toEqual([]);
 
     const again = network.client(network.person('pia once more'), { node: 2 });
     await again.people.register({ role: 'patient', home: network.nodes[2]!.id, profile: PROFILE });

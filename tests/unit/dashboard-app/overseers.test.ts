@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#node/client';
 import { safeHarborFindings, studyPurpose } from '#node/records';
+import { cardsIn } from '../../../dashboard/app/pages/researcher/cards.ts';
 import { administratorCalls } from '../../../dashboard/app/worker/administrator/calls.ts';
 import { auditorCalls } from '../../../dashboard/app/worker/auditor/calls.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
@@ -56,7 +57,7 @@ describe("an administrator's calls", () => {
     };
     await applicant.people.register({ role: 'doctor', home: network.nodes[0]!.id, profile });
     const id = toHex(applicant.keys.id);
-    const [waiting] = (await administratorCalls['administrator.queue'](first, undefined)).people;
+    const [waiting] = (await administratorCalls['administrator.queue'](first)).people;
     expect(waiting).toMatchObject({
       id,
       role: 'doctor',
@@ -67,7 +68,7 @@ describe("an administrator's calls", () => {
     });
     const approve = { id, decision: 'approve', reason: '' } as const;
     expect(await administratorCalls['administrator.decide'](first, approve)).toMatchObject({ remaining: 1 });
-    const [half] = (await administratorCalls['administrator.queue'](first, undefined)).people;
+    const [half] = (await administratorCalls['administrator.queue'](first)).people;
     expect(half).toMatchObject({ approvals: 1, isDecidedByMe: true });
     expect(await failure(administratorCalls['administrator.decide'](first, approve))).toBe(
       'already-decided-by-sender',
@@ -76,23 +77,26 @@ describe("an administrator's calls", () => {
       remaining: 0,
       state: 'active',
     });
-    expect((await administratorCalls['administrator.queue'](first, undefined)).people).toEqual([]);
+    expect((await administratorCalls['administrator.queue'](first)).people).toEqual([]);
     const detail = await administratorCalls['administrator.person'](first, { id });
     expect(detail.history.map(({ kind }) => kind)).toEqual([
       'person.approve',
       'person.approve',
       'person.register',
     ]);
-    expect(new Set(detail.history.map(({ byName }) => byName))).toEqual(
-      new Set(['institution 0 1', 'institution 0 2', 'Dora Quist']),
-    );
+    // First administrators never applied, so they have no name: role and institution describe them.
+    expect(detail.history.map(({ by }) => by)).toMatchObject([
+      { name: '', role: 'administrator', home: 'institution 0' },
+      { name: '', role: 'administrator', home: 'institution 0' },
+      { name: 'Dora Quist', role: 'doctor', id },
+    ]);
   });
 
   it('list the people of the own institution, not of others, and doctors of all', async () => {
     const { people } = await administratorCalls['administrator.people'](first, { role: '', limit: 50 });
     const roles = people.map(({ role }) => role).toSorted();
     expect(roles).toEqual(['administrator', 'administrator', 'doctor', 'doctor', 'patient']);
-    const doctors = await administratorCalls['administrator.doctors'](first, undefined);
+    const doctors = await administratorCalls['administrator.doctors'](first);
     expect(new Set(doctors.map(({ home }) => home)).size).toBe(2);
   });
 
@@ -156,7 +160,7 @@ describe("an auditor's calls", () => {
     const hers = await page({ concerning: maria.slice(0, 12) });
     expect(hers.found).toBeGreaterThan(0);
     expect(hers.found).toBeLessThan(all.total);
-    expect((await page({ concerning: 'quist' })).found).toBe(3);
+    expect((await page({ concerning: 'QUÍST dora' })).found).toBe(3);
     expect((await page({ institution: 'institution 3' })).found).toBe(0);
     expect((await page({ fromMs: clinic.network.timeMs + 1 })).found).toBe(0);
     expect((await page({ toMs: clinic.network.timeMs + 1 })).found).toBe(all.total);
@@ -168,6 +172,15 @@ describe("an auditor's calls", () => {
     const rows = new TextDecoder().decode(bytes).trimEnd().split('\r\n');
     expect(rows).toHaveLength(count + 1);
     expect(rows.flatMap((row) => row.split(',')).filter((cell) => /^[=+@\t]/.test(cell))).toEqual([]);
+  });
+
+  it('give the list of a patient for as much of her number as the events show', async () => {
+    const proof = (patient: string) =>
+      auditorCalls['auditor.export'](contextOf(clinic.alice), { format: 'proof', patient });
+    const maria = toHex(clinic.maria.keys.id);
+    expect((await proof(maria.slice(0, 8))).name).toBe(`phr-audit-${maria.slice(0, 16)}.phr-audit`);
+    expect(await failure(proof(toHex(clinic.bob.keys.id).slice(0, 8)))).toBe('not-found');
+    expect(await failure(proof(maria.slice(0, 7)))).toBe('input-invalid');
   });
 
   it('say that the chain does not hold when a node shows another one', async () => {
@@ -237,6 +250,20 @@ describe("a researcher's calls", () => {
       'input-invalid',
     );
   });
+});
+
+it('a list of cards gives each account once, however it is written, and names the lines that hold none', () => {
+  const [a = '', b = '', c = '', d = ''] = ['a1', 'b2', 'c3', 'd4'].map((pair) => pair.repeat(32));
+  const lines = [
+    `https://north.example/doctor/requests/new?patient=${a}\r`,
+    '',
+    `Ada\t${b.toUpperCase()};${c}`,
+    d.replaceAll(/.{8}/g, '$& '),
+    a,
+    b.slice(1),
+    `${c}0`,
+  ];
+  expect(cardsIn(lines.join('\n'))).toEqual({ patients: [a, b, c, d], wrongLines: [6, 7] });
 });
 
 describe('who has read how much', () => {

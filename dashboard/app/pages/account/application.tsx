@@ -1,21 +1,12 @@
 import { useEffect } from 'preact/hooks';
-import {
-  Button,
-  CopyCode,
-  Data,
-  Failure,
-  Link,
-  Loading,
-  Notice,
-  Page as Frame,
-  Summary,
-} from '../../design/index.ts';
+import { Button, CopyCode, Data, Failure, Link, Notice, Page as Frame, Summary } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { blocks } from '../../state/network.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
 import { StateTag } from './overview.tsx';
+import { Ready } from '../parts/ready.tsx';
 
 /** Where the own application stands; looks again with every block. */
 export function Page() {
@@ -26,10 +17,7 @@ export function Page() {
   useEffect(() => {
     if (newest > 0) reload();
   }, [newest, reload]);
-  if (application.kind === 'loading') return <Loading />;
-  if (application.kind === 'failed') return <Failure error={application.error} onRetry={reload} />;
-  const { state, role, home, approvals, approvalsNeeded, person } = application.value;
-  const isActive = state === 'active';
+  const isActive = application.kind === 'ready' && application.value.state === 'active';
   const go = async (): Promise<void> => {
     const entry = await refresh.run(undefined);
     if (entry?.kind === 'in') navigate(`/${entry.person.role}`, 'replace');
@@ -39,28 +27,32 @@ export function Page() {
       title={t('account.application.title')}
       lead={t(isActive ? 'account.application.approved' : 'account.application.lead')}
     >
-      <Summary
-        rows={[
-          { label: t('account.state'), value: <StateTag state={state} /> },
-          { label: t('account.role'), value: t(`shell.role.${knownRole(role)}`) },
-          { label: t('account.application.home'), value: <Data>{home}</Data> },
-          {
-            label: t('account.application.registered'),
-            value: t('design.commit.agreed'),
-          },
-          {
-            label: t('account.application.approvals'),
-            value: t('account.application.of', { approvals, needed: approvalsNeeded }),
-          },
-          { label: t('account.number'), value: <CopyCode code={person} label={t('account.number')} /> },
-        ]}
-      />
-      {refresh.error === undefined ? null : <Failure error={refresh.error} />}
+      <Ready state={application}>
+        {({ state, role, home, approvals, approvalsNeeded, person }) => (
+          <Summary
+            rows={[
+              { label: t('account.state'), value: <StateTag state={state} /> },
+              { label: t('account.role'), value: t(`shell.role.${role}`) },
+              { label: t('account.application.home'), value: <Data>{home}</Data> },
+              {
+                label: t('account.application.registered'),
+                value: t('design.commit.agreed'),
+              },
+              {
+                label: t('account.application.approvals'),
+                value: t('account.application.of', { approvals, needed: approvalsNeeded }),
+              },
+              { label: t('account.number'), value: <CopyCode code={person} label={t('account.number')} /> },
+            ]}
+          />
+        )}
+      </Ready>
+      <Failure error={refresh.error} />
       {isActive ? (
         <Button isBusy={refresh.isRunning} onClick={() => void go()}>
           {t('account.application.go')}
         </Button>
-      ) : (
+      ) : application.kind !== 'ready' ? null : (
         <Notice title={t('account.application.next')}>
           <p>{t('account.application.next.text')}</p>
           <p>
@@ -71,6 +63,3 @@ export function Page() {
     </Frame>
   );
 }
-
-const ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const;
-const knownRole = (role: string): (typeof ROLES)[number] => ROLES.find((each) => each === role) ?? 'patient';

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, ErrorSummary, Failure, Loading, Notice, TextField } from '../../design/index.ts';
+import { Button, Failure, Form, Loading, Notice, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { t } from '../../words/translate.ts';
@@ -24,8 +24,7 @@ function useConfirm(props: Asked) {
     if (isSelf === true) props.onConfirmed();
     if (isSelf === false) setProblems([{ field: 'current', text: t('account.confirm.other') }]);
   };
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const isMissing = passphrase === '' || name.trim() === '';
     setProblems(isMissing ? [{ field: 'current', text: t('account.confirm.missing') }] : []);
     if (!isMissing) settle(await confirm.run({ kind: 'passphrase', name, passphrase }));
@@ -58,9 +57,8 @@ export function Confirm(props: Asked) {
   const asked = useConfirm(props);
   const { name, setName, passphrase, setPassphrase, problems, trouble, error, isRunning } = asked;
   return (
-    <form class="stack" noValidate onSubmit={(event) => void asked.submit(event)}>
+    <Form onSubmit={asked.submit} problems={problems}>
       <p>{props.why}</p>
-      <ErrorSummary problems={problems} />
       {props.name === '' ? (
         <TextField
           name="current-name"
@@ -81,7 +79,7 @@ export function Confirm(props: Asked) {
         lengthMax={256}
       />
       {isRunning ? <Loading what={t('account.confirm.working')} /> : null}
-      {error === undefined ? null : <Failure error={error} />}
+      <Failure error={error} />
       {trouble === undefined ? null : (
         <Notice tone="wait">
           <p>{t(`public.passkey.${trouble}`)}</p>
@@ -97,6 +95,6 @@ export function Confirm(props: Asked) {
           </Button>
         ) : null}
       </div>
-    </form>
+    </Form>
   );
 }

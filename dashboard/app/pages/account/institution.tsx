@@ -3,9 +3,7 @@ import {
   Agreed,
   Button,
   Data,
-  Dialog,
   Empty,
-  Failure,
   Notice,
   Page as Frame,
   Panel,
@@ -13,12 +11,12 @@ import {
   Time,
 } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
-import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { MoveForm } from './move-form.tsx';
+import { Question } from '../parts/question.tsx';
 
 type View = OutputOf<'patient.institution'>;
 
@@ -134,14 +132,7 @@ function Waiting(props: {
   onDone: (height: number) => void;
 }) {
   const { name, askedMs, receiveFromMs, isDue } = props.wish;
-  const stay = useAction('patient.stay');
   const [isOpen, setOpen] = useState(false);
-  const act = async (): Promise<void> => {
-    const done = await stay.run();
-    if (done === undefined) return;
-    setOpen(false);
-    props.onDone(done.height);
-  };
   return (
     <Panel title={t('ties.moving.waiting', { name })}>
       <Summary
@@ -162,18 +153,22 @@ function Waiting(props: {
           {t('ties.moving.stay')}
         </Button>
       </div>
-      <Dialog
-        title={t('ties.moving.stay.title')}
-        isOpen={isOpen}
-        onClose={() => setOpen(false)}
-        closeLabel={t('design.cancel')}
-      >
-        <p>{t('ties.moving.stay.text', { name })}</p>
-        {stay.error === undefined ? null : <Failure error={stay.error} />}
-        <Button isBusy={stay.isRunning} onClick={() => void act()}>
-          {t('ties.moving.stay.action')}
-        </Button>
-      </Dialog>
+      {isOpen ? (
+        <Question
+          title={t('ties.moving.stay.title')}
+          call="patient.stay"
+          input={undefined}
+          action={t('ties.moving.stay.action')}
+          kind="primary"
+          onClose={() => setOpen(false)}
+          onDone={({ height }) => {
+            setOpen(false);
+            props.onDone(height);
+          }}
+        >
+          <p>{t('ties.moving.stay.text', { name })}</p>
+        </Question>
+      ) : null}
     </Panel>
   );
 }

@@ -3,8 +3,8 @@ import {
   Button,
   CheckboxesField,
   Data,
-  ErrorSummary,
   Failure,
+  Form,
   Notice,
   Panel,
   TextField,
@@ -35,7 +35,7 @@ export function MailNotices() {
       <div class="stack">
         <p>{t('account.mail.text')}</p>
         {isOpen ? (
-          <Form choice={found.value} onDone={finish} />
+          <ChoiceForm choice={found.value} onDone={finish} />
         ) : (
           <>
             {address === undefined ? null : (
@@ -55,7 +55,7 @@ export function MailNotices() {
   );
 }
 
-function Form({ choice, onDone }: { choice: Choice; onDone: () => void }) {
+function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) {
   const { address: known } = choice;
   const [address, setAddress] = useState(known ?? '');
   const [topics, setTopics] = useState<Choice['topics']>(known === undefined ? [...TOPICS] : choice.topics);
@@ -63,8 +63,7 @@ function Form({ choice, onDone }: { choice: Choice; onDone: () => void }) {
   const [state, setState] = useState<'saved' | 'asked'>();
   const choose = useAction('mail.choose');
   const stop = useAction('mail.stop');
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const isAddress = ADDRESS.test(address.trim());
     setProblems(isAddress ? [] : [{ field: 'mail-address', text: t('account.mail.address.wrong') }]);
     if (!isAddress) return;
@@ -80,8 +79,7 @@ function Form({ choice, onDone }: { choice: Choice; onDone: () => void }) {
   if (state === 'asked')
     return <Code address={address.trim()} onConfirmed={onDone} onBack={() => setState(undefined)} />;
   return (
-    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
-      <ErrorSummary problems={problems} />
+    <Form onSubmit={submit} problems={problems}>
       <TextField
         name="mail-address"
         type="email"
@@ -104,7 +102,7 @@ function Form({ choice, onDone }: { choice: Choice; onDone: () => void }) {
           hint: t(`account.mail.${value}.when`),
         }))}
       />
-      {error === undefined ? null : <Failure error={error} />}
+      <Failure error={error} />
       <div role="status">
         {state === 'saved' ? <Notice tone="good" title={t('account.mail.saved')} /> : null}
       </div>
@@ -122,7 +120,7 @@ function Form({ choice, onDone }: { choice: Choice; onDone: () => void }) {
           </Button>
         )}
       </div>
-    </form>
+    </Form>
   );
 }
 
@@ -131,8 +129,7 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
   const [code, setCode] = useState('');
   const [isWrong, setWrong] = useState(false);
   const confirm = useAction('mail.confirm');
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const digits = code.replaceAll(/\D/g, '');
     const isRight = digits.length === 6 ? await confirm.run({ code: digits }) : false;
     setWrong(isRight === false);
@@ -140,11 +137,10 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
   };
   const problems = isWrong ? [{ field: 'mail-code', text: t('account.mail.code.wrong') }] : [];
   return (
-    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
+    <Form onSubmit={submit} problems={problems}>
       <p>
         {t('account.mail.sent')} <Data>{props.address}</Data>
       </p>
-      <ErrorSummary problems={problems} />
       <TextField
         name="mail-code"
         label={t('account.mail.code')}
@@ -157,7 +153,7 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
         problems={problems}
         lengthMax={12}
       />
-      {confirm.error === undefined ? null : <Failure error={confirm.error} />}
+      <Failure error={confirm.error} />
       <div class="actions">
         <Button type="submit" isBusy={confirm.isRunning}>
           {t('account.mail.confirm')}
@@ -166,6 +162,6 @@ function Code(props: { address: string; onConfirmed: () => void; onBack: () => v
           {t('account.mail.other')}
         </Button>
       </div>
-    </form>
+    </Form>
   );
 }

@@ -40,7 +40,7 @@ export function MoveForm({
       outcome={
         <>
           {move.isRunning ? <Progress step={move.step} label={t('ties.moving.working')} /> : null}
-          {move.error === undefined ? null : <Failure error={move.error} />}
+          <Failure error={move.error} />
         </>
       }
     />

@@ -1,14 +1,4 @@
-import {
-  CopyCode,
-  Data,
-  Failure,
-  Loading,
-  Page as Frame,
-  Panel,
-  QrCode,
-  Summary,
-  Tag,
-} from '../../design/index.ts';
+import { CopyCode, Data, Link, Page as Frame, Panel, QrCode, Summary, Tag } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { LanguageChoice } from '../../shell/language-choice.tsx';
 import { t } from '../../words/translate.ts';
@@ -16,6 +6,7 @@ import { Doors } from '../public/doors.tsx';
 import { useWraps } from './account-name.ts';
 import { MailNotices } from './mail-notices.tsx';
 import { Notifying } from './notifying.tsx';
+import { Ready } from '../parts/ready.tsx';
 
 const PLACES = [
   ['/account/passkeys', 'passkeys'],
@@ -39,7 +30,15 @@ export function Page() {
         rows={[
           { label: t('account.person'), value: <Data>{person.name}</Data> },
           { label: t('account.role'), value: t(`shell.role.${person.role}`) },
-          { label: t('account.state'), value: <StateTag state={person.state} /> },
+          {
+            label: t('account.state'),
+            value:
+              person.state === 'pending' ? (
+                <Link to="/account/application">{t('account.application.title')}</Link>
+              ) : (
+                <StateTag state={person.state} />
+              ),
+          },
           { label: t('account.name.label'), value: name === '' ? t('design.unknown') : <Data>{name}</Data> },
           {
             label: t('account.number'),
@@ -55,19 +54,19 @@ export function Page() {
         </Panel>
       ) : null}
       <Panel title={t('account.ways')}>
-        {wraps.kind === 'loading' ? <Loading /> : null}
-        {wraps.kind === 'failed' ? <Failure error={wraps.error} onRetry={wraps.reload} /> : null}
-        {wraps.kind === 'ready' ? (
-          <ul class="numbered">
-            <li>{t('account.ways.passphrase', { count: count('passphrase') })}</li>
-            <li>
-              {count('passkey') === 0
-                ? t('account.ways.passkeys.none')
-                : t('account.ways.passkeys', { count: count('passkey') })}
-            </li>
-            <li>{t('account.ways.code')}</li>
-          </ul>
-        ) : null}
+        <Ready state={wraps}>
+          {() => (
+            <ul class="numbered">
+              <li>{t('account.ways.passphrase', { count: count('passphrase') })}</li>
+              <li>
+                {count('passkey') === 0
+                  ? t('account.ways.passkeys.none')
+                  : t('account.ways.passkeys', { count: count('passkey') })}
+              </li>
+              <li>{t('account.ways.code')}</li>
+            </ul>
+          )}
+        </Ready>
       </Panel>
       <Notifying />
       {person.state === 'active' ? <MailNotices /> : null}

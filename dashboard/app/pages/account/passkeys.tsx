@@ -5,8 +5,8 @@ import {
   Dialog,
   Empty,
   Failure,
+  Form,
   Link,
-  Loading,
   Notice,
   Page as Frame,
   Panel,
@@ -23,6 +23,7 @@ import { useWraps } from './account-name.ts';
 import { Confirm } from './confirm.tsx';
 import { makePasskey } from './new-passkey.ts';
 import { hasPasskeys } from './passkey.ts';
+import { Ready } from '../parts/ready.tsx';
 
 type Wrap = OutputOf<'account.wraps'>[number];
 
@@ -33,18 +34,18 @@ export function Page() {
   const [adding, setAdding] = useState<'no' | 'asked' | 'confirmed'>('no');
   return (
     <Frame title={t('account.passkeys.title')} lead={t('account.passkeys.lead')}>
-      {wraps.kind === 'loading' ? <Loading /> : null}
-      {wraps.kind === 'failed' ? <Failure error={wraps.error} onRetry={wraps.reload} /> : null}
-      {wraps.kind === 'ready' ? (
-        <PasskeyTable
-          passkeys={wraps.value.filter(({ kind }) => kind === 'passkey')}
-          onRemove={(wrap) => {
-            // One question at a time.
-            setAdding('no');
-            setRemoving(wrap);
-          }}
-        />
-      ) : null}
+      <Ready state={wraps}>
+        {(all) => (
+          <PasskeyTable
+            passkeys={all.filter(({ kind }) => kind === 'passkey')}
+            onRemove={(wrap) => {
+              // One question at a time.
+              setAdding('no');
+              setRemoving(wrap);
+            }}
+          />
+        )}
+      </Ready>
       <AddPanel step={adding} onStep={setAdding} onAdded={wraps.reload} accountName={name} />
       <Panel title={t('account.devices.title')}>
         <p>{t('account.devices.text')}</p>
@@ -150,8 +151,7 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
   const [isMissing, setMissing] = useState(false);
   const add = useAction('account.add-passkey');
   const now = session.value;
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     setMissing(label.trim() === '');
     setTrouble(undefined);
     setAdded(false);
@@ -168,7 +168,7 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
     onAdded();
   };
   return (
-    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
+    <Form onSubmit={submit}>
       <TextField
         name="passkey-label"
         label={t('account.passkeys.label')}
@@ -178,7 +178,7 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
         lengthMax={80}
         problems={isMissing ? [{ field: 'passkey-label', text: t('account.passkeys.label.missing') }] : []}
       />
-      {add.error === undefined ? null : <Failure error={add.error} />}
+      <Failure error={add.error} />
       {trouble === undefined ? null : (
         <Notice tone="wait">
           <p>{t(`public.passkey.${trouble}`)}</p>
@@ -190,7 +190,7 @@ function AddPasskey({ onAdded, accountName }: { onAdded: () => void; accountName
           {t('account.passkeys.add')}
         </Button>
       </div>
-    </form>
+    </Form>
   );
 }
 
@@ -220,7 +220,7 @@ function RemoveDialog(props: {
         why={t('account.passkeys.remove.text')}
         onConfirmed={() => void run()}
       />
-      {remove.error === undefined ? null : <Failure error={remove.error} />}
+      <Failure error={remove.error} />
     </Dialog>
   );
 }

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, ErrorSummary, Failure, Loading, Notice, Page as Frame } from '../../design/index.ts';
+import { Button, Failure, Form, Loading, Notice, Outcome, Page as Frame } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -8,6 +8,7 @@ import { newAccountProblems, PassphraseFields } from '../public/passphrase-field
 import type { NewAccount } from '../public/passphrase-fields.tsx';
 import { useWraps } from './account-name.ts';
 import { Confirm } from './confirm.tsx';
+import { Ready } from '../parts/ready.tsx';
 
 /** A new passphrase, after the present one or a passkey. */
 export function Page() {
@@ -15,13 +16,17 @@ export function Page() {
   const [isConfirmed, setConfirmed] = useState(false);
   return (
     <Frame title={t('account.passphrase.title')} lead={t('account.passphrase.lead')}>
-      {wraps.kind === 'loading' ? <Loading /> : null}
-      {wraps.kind === 'failed' ? <Failure error={wraps.error} onRetry={wraps.reload} /> : null}
-      {wraps.kind !== 'ready' ? null : isConfirmed ? (
-        <NewPassphrase name={name} />
-      ) : (
-        <Confirm name={name} why={t('account.passphrase.why')} onConfirmed={() => setConfirmed(true)} />
-      )}
+      <Ready state={wraps}>
+        {() =>
+          isConfirmed ? (
+            <Outcome>
+              <NewPassphrase name={name} />
+            </Outcome>
+          ) : (
+            <Confirm name={name} why={t('account.passphrase.why')} onConfirmed={() => setConfirmed(true)} />
+          )
+        }
+      </Ready>
     </Frame>
   );
 }
@@ -31,8 +36,7 @@ export function NewPassphrase(props: { name: string; onDone?: () => void }) {
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [isChanged, setChanged] = useState(false);
   const change = useAction('account.change-passphrase');
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const found = await newAccountProblems(values);
     setProblems(found);
     const { name, passphrase } = values;
@@ -42,29 +46,30 @@ export function NewPassphrase(props: { name: string; onDone?: () => void }) {
   };
   if (isChanged) {
     return (
-      <Notice tone="good" title={t('account.passphrase.changed')}>
-        <p>{t('account.passphrase.changed.text')}</p>
-        <OtherSessions />
-        {props.onDone === undefined ? null : <Button onClick={props.onDone}>{t('design.continue')}</Button>}
-      </Notice>
+      <Outcome>
+        <Notice tone="good" title={t('account.passphrase.changed')}>
+          <p>{t('account.passphrase.changed.text')}</p>
+          <OtherSessions />
+          {props.onDone === undefined ? null : <Button onClick={props.onDone}>{t('design.continue')}</Button>}
+        </Notice>
+      </Outcome>
     );
   }
   return (
-    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
-      <ErrorSummary problems={problems} />
+    <Form onSubmit={submit} problems={problems}>
       <PassphraseFields
         values={values}
         set={(part) => setValues((before) => ({ ...before, ...part }))}
         problems={problems}
       />
       {change.isRunning ? <Loading what={t('account.passphrase.working')} /> : null}
-      {change.error === undefined ? null : <Failure error={change.error} />}
+      <Failure error={change.error} />
       <div class="actions">
         <Button type="submit" isBusy={change.isRunning}>
           {t('account.passphrase.action')}
         </Button>
       </div>
-    </form>
+    </Form>
   );
 }
 
@@ -78,7 +83,7 @@ function OtherSessions() {
   return (
     <>
       <p>{t('account.passphrase.others')}</p>
-      {end.error === undefined ? null : <Failure error={end.error} />}
+      <Failure error={end.error} />
       <Button
         kind="danger"
         isBusy={end.isRunning}

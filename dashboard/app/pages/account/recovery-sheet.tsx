@@ -1,10 +1,10 @@
 import { useState } from 'preact/hooks';
-import { Button, CheckboxesField, CopyCode, Heading, Notice, QrCode } from '../../design/index.ts';
+import { Button, CheckboxesField, CopyCode, Data, Heading, Notice, QrCode } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { t } from '../../words/translate.ts';
 import './recovery-sheet.css';
 
-/** The recovery code, shown once, to be printed or written down. The words are those of `public`. */
+/** The recovery code, to be printed or written down. The words are those of `public`. */
 export function RecoverySheet(props: {
   code: string;
   /** The number of the account, hex. */
@@ -30,11 +30,11 @@ export function RecoverySheet(props: {
                 <span key={i}>{group}</span>
               ))}
             </p>
-            <p class="soft">{t('public.sheet.number')}</p>
-            <p class="recovery-number" translate={false} dir="ltr">
-              {props.person.match(/.{8}/g)?.map((group) => (
-                <span key={group}>{group}</span>
-              ))}
+            <p>
+              {t('public.sheet.where')} <Data>{`${location.origin}/recover`}</Data>
+            </p>
+            <p class="soft small">
+              {t('public.sheet.number')} <Data isCode>{props.person}</Data>
             </p>
           </div>
           <QrCode text={props.code} />
@@ -44,10 +44,8 @@ export function RecoverySheet(props: {
         <p>{t('public.sheet.warning')}</p>
       </Notice>
       <div class="actions no-print">
-        <Button kind="secondary" onClick={() => window.print()}>
-          {t('design.print')}
-        </Button>
-        <CopyCode code={props.code} label={t('public.sheet.title')} />
+        <Button onClick={() => window.print()}>{t('design.print')}</Button>
+        <CopyCode isBare code={props.code} label={t('public.sheet.title')} />
       </div>
       <div class="no-print">
         <CheckboxesField

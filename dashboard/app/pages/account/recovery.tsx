@@ -1,5 +1,15 @@
 import { useState } from 'preact/hooks';
-import { Button, Failure, Loading, Notice, Page as Frame, Panel, TextField } from '../../design/index.ts';
+import {
+  Button,
+  Failure,
+  Form,
+  Loading,
+  Notice,
+  Outcome,
+  Page as Frame,
+  Panel,
+  TextField,
+} from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
@@ -21,11 +31,17 @@ export function Page() {
           <Panel title={t('account.recovery.show')}>
             <Confirm name={name} why={t('account.recovery.show.why')} onConfirmed={() => void reveal()} />
             {show.isRunning ? <Loading /> : null}
-            {show.error === undefined ? null : <Failure error={show.error} />}
+            <Failure error={show.error} />
           </Panel>
         </>
       ) : (
-        <RecoverySheet {...shown} onDone={() => setShown(undefined)} doneLabel={t('account.recovery.hide')} />
+        <Outcome>
+          <RecoverySheet
+            {...shown}
+            onDone={() => setShown(undefined)}
+            doneLabel={t('account.recovery.hide')}
+          />
+        </Outcome>
       )}
     </Frame>
   );
@@ -35,14 +51,13 @@ function Practice() {
   const [code, setCode] = useState('');
   const [outcome, setOutcome] = useState<boolean>();
   const practise = useAction('account.practise');
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     setOutcome(await practise.run({ code }));
     setCode('');
   };
   return (
     <Panel title={t('account.recovery.practise')}>
-      <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
+      <Form onSubmit={submit}>
         <p>{t('account.recovery.practise.text')}</p>
         <TextField
           name="practice-code"
@@ -53,7 +68,7 @@ function Practice() {
           lengthMax={120}
         />
         {practise.isRunning ? <Loading /> : null}
-        {practise.error === undefined ? null : <Failure error={practise.error} />}
+        <Failure error={practise.error} />
         <div role="status">
           {outcome === undefined ? null : (
             <Notice
@@ -69,7 +84,7 @@ function Practice() {
             {t('account.recovery.practise.action')}
           </Button>
         </div>
-      </form>
+      </Form>
     </Panel>
   );
 }

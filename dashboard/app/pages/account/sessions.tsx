@@ -1,18 +1,9 @@
-import {
-  Button,
-  Failure,
-  Link,
-  Loading,
-  Notice,
-  Page as Frame,
-  Table,
-  Tag,
-  Time,
-} from '../../design/index.ts';
+import { Button, Failure, Link, Notice, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
+import { Ready } from '../parts/ready.tsx';
 
 type Session = OutputOf<'account.sessions'>[number];
 
@@ -24,33 +15,29 @@ export function Page() {
   const sessions = useCall('account.sessions', undefined);
   const end = useAction('account.end-session');
   const endOthers = useAction('account.end-other-sessions');
-  const error = end.error ?? endOthers.error;
   return (
     <Frame isWide title={t('account.sessions.title')} lead={t('account.sessions.lead')}>
-      {sessions.kind === 'loading' ? <Loading /> : null}
-      {sessions.kind === 'failed' ? <Failure error={sessions.error} onRetry={sessions.reload} /> : null}
-      {error === undefined ? null : <Failure error={error} />}
-      {sessions.kind !== 'ready' ? null : (
-        <>
-          <SessionTable
-            sessions={sessions.value}
-            onEnd={({ id }) => void end.run({ id }).then(sessions.reload)}
-          />
-          {sessions.value.length > 1 ? (
-            <div class="actions">
-              <Button
-                kind="danger"
-                isBusy={endOthers.isRunning}
-                onClick={() => void endOthers.run(undefined).then(sessions.reload)}
-              >
-                {t('account.sessions.end-others')}
-              </Button>
-            </div>
-          ) : (
-            <p class="soft">{t('account.sessions.only')}</p>
-          )}
-        </>
-      )}
+      <Failure error={end.error ?? endOthers.error} />
+      <Ready state={sessions}>
+        {(all) => (
+          <>
+            <SessionTable sessions={all} onEnd={({ id }) => void end.run({ id }).then(sessions.reload)} />
+            {all.length > 1 ? (
+              <div class="actions">
+                <Button
+                  kind="danger"
+                  isBusy={endOthers.isRunning}
+                  onClick={() => void endOthers.run(undefined).then(sessions.reload)}
+                >
+                  {t('account.sessions.end-others')}
+                </Button>
+              </div>
+            ) : (
+              <p class="soft">{t('account.sessions.only')}</p>
+            )}
+          </>
+        )}
+      </Ready>
       <Notice>
         <p>{t('account.sessions.stolen')}</p>
         <p>

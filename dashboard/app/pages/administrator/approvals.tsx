@@ -2,9 +2,9 @@ import { Empty, Link, Page as Frame, Table, Tag, Time } from '../../design/index
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { roleText } from './states.tsx';
+import { Who } from './who.tsx';
 
 type Applicant = OutputOf<'administrator.queue'>['people'][number];
 
@@ -40,9 +40,9 @@ function Queue({ people }: { people: readonly Applicant[] }) {
           id: 'name',
           label: t('administrator.column.name'),
           isHead: true,
-          cell: ({ id, name }) => (
-            <Link to={`/administrator/approvals/${id}`}>
-              <PersonName name={name} id={id} />
+          cell: (one) => (
+            <Link to={`/administrator/approvals/${one.id}`}>
+              <Who {...one} />
             </Link>
           ),
         },

@@ -3,13 +3,14 @@ import {
   Button,
   CommitLine,
   Empty,
-  ErrorSummary,
   Failure,
+  Form,
   Link,
   Notice,
+  Outcome,
   Page as Frame,
   RadiosField,
-  SelectField,
+  TextField,
 } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import type { PageProps } from '../../router/routes.ts';
@@ -17,12 +18,16 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName, shortId } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { CareTable } from './care-table.tsx';
+import { Who, whoText } from './who.tsx';
+import { isNamed } from '../../words/name-match.ts';
 
 type Doctor = OutputOf<'administrator.doctors'>[number];
 type Detail = OutputOf<'administrator.person'>;
+
+/** Doctors to choose among at once; the others are found by typing. */
+const SHOWN_MAX = 12;
 
 /** Proposes a doctor for a patient; the patient decides, and only then are keys handed over. */
 export function Page({ parameters }: PageProps) {
@@ -37,7 +42,7 @@ export function Page({ parameters }: PageProps) {
             <p>
               {t('administrator.assign.for')}{' '}
               <strong>
-                <PersonName name={detail.name} id={detail.id} />
+                <Who {...detail} />
               </strong>
             </p>
             <Ready state={doctors} what={t('administrator.reading')}>
@@ -68,8 +73,13 @@ function Choice({
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [height, setHeight] = useState<number>();
   const act = useAction('administrator.assign');
-  const busy = new Set(detail.care.filter(({ state }) => state !== 'ended').map((line) => line.doctor));
-  const free = doctors.filter(({ id }) => !busy.has(id));
+  const busy = new Set(detail.care.filter(({ state }) => state !== 'ended').map((line) => line.doctor.id));
+  const away = ({ home }: Doctor): number => Number(home !== detail.home);
+  const free = doctors
+    .filter(({ id }) => !busy.has(id))
+    .toSorted(
+      (a, b) => away(a) - away(b) || (a.profile?.family ?? '').localeCompare(b.profile?.family ?? ''),
+    );
   if (free.length === 0) {
     return (
       <Empty title={t('administrator.assign.none')}>
@@ -77,8 +87,7 @@ function Choice({
       </Empty>
     );
   }
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
+  const submit = (): void => {
     setProblems(doctor === undefined ? [{ field: 'doctor', text: t('administrator.assign.missing') }] : []);
     if (doctor === undefined) return;
     void act.run({ patient: detail.id, doctor }).then((done) => {
@@ -89,23 +98,24 @@ function Choice({
     });
   };
   return (
-    <form noValidate onSubmit={submit}>
-      <ErrorSummary problems={problems} />
+    <Form onSubmit={submit} problems={problems}>
       {height === undefined ? null : (
-        <Notice tone="good" title={t('administrator.assign.done')}>
-          <p>{t('administrator.assign.done.text')}</p>
-          <CommitLine height={height} />
-        </Notice>
+        <Outcome key={height}>
+          <Notice tone="good" title={t('administrator.assign.done')}>
+            <p>{t('administrator.assign.done.text')}</p>
+            <CommitLine height={height} />
+          </Notice>
+        </Outcome>
       )}
       <DoctorFields free={free} doctor={doctor} onChoose={setDoctor} problems={problems} />
-      {act.error === undefined ? null : <Failure error={act.error} />}
+      <Failure error={act.error} />
       <p class="soft">{t('administrator.assign.consent')}</p>
       <div class="actions">
         <Button type="submit" isBusy={act.isRunning}>
           {t('administrator.assign.submit')}
         </Button>
       </div>
-    </form>
+    </Form>
   );
 }
 
@@ -116,34 +126,36 @@ function DoctorFields(props: {
   problems: readonly Problem[];
 }) {
   const { free, doctor, problems } = props;
-  const [home, setHome] = useState('');
-  const shown = free.filter((one) => home === '' || one.home === home);
-  const homes = [...new Set(free.map((one) => one.home))].toSorted();
+  const [text, setText] = useState('');
+  const about = ({ profile, home }: Doctor): string =>
+    [profile?.speciality, home, profile?.number].filter(Boolean).join(' · ');
+  // Who was chosen stays in sight: nobody proposes whom the page does not show.
+  const shown = free.filter((one) => one.id === doctor || isNamed(`${one.name} ${about(one)}`, text));
   return (
     <>
-      <SelectField
-        name="home"
-        label={t('administrator.column.institution')}
-        value={home}
-        onChange={setHome}
-        options={[
-          { value: '', label: t('administrator.assign.everywhere') },
-          ...homes.map((name) => ({ value: name, label: name })),
-        ]}
+      <TextField
+        name="doctor-text"
+        type="search"
+        label={t('administrator.assign.search')}
+        value={text}
+        onInput={setText}
       />
+      <p role="status" class="soft">
+        {shown.length > 0 && shown.length <= SHOWN_MAX
+          ? ''
+          : t(shown.length === 0 ? 'administrator.people.empty' : 'administrator.assign.more', {
+              count: shown.length - SHOWN_MAX,
+            })}
+      </p>
       <RadiosField
         name="doctor"
         label={t('shell.role.doctor')}
         value={doctor}
         onChange={props.onChoose}
         problems={problems}
-        choices={shown.map(({ id, name, home: at, profile }) => ({
-          value: id,
-          label: name === '' ? shortId(id) : name,
-          hint: [profile?.speciality ?? '', at, profile?.number ?? '']
-            .filter((part) => part !== '')
-            .join(' · '),
-        }))}
+        choices={shown
+          .filter((one, at) => at < SHOWN_MAX || one.id === doctor)
+          .map((one) => ({ value: one.id, label: whoText(one), hint: about(one) }))}
       />
     </>
   );

@@ -1,15 +1,15 @@
 import { CopyCode, Data, Empty, Notice, Page as Frame, Panel, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { BackupsView } from '../../worker/administrator/calls.ts';
+import type { OutputOf } from '../../worker/calls.ts';
 import { agoText, numberText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
+import { sizeText } from '../../words/sizes.ts';
 
-type Backup = BackupsView['backups'][number];
+type Backup = OutputOf<'administrator.backups'>['backups'][number];
 
 /** A backup that is older is worth a word. */
 const OLD_MS = 7 * 86_400_000;
-const KIB = 1024;
 
 /** What was copied of this node, whether it was proven whole, and what its pages were declared to be. */
 export function Page() {
@@ -107,6 +107,3 @@ function Verified({ one }: { one: Backup }) {
     </>
   );
 }
-
-const sizeText = (bytes: number): string =>
-  bytes < KIB * KIB ? `${numberText(bytes / KIB, 1)} KiB` : `${numberText(bytes / KIB / KIB, 1)} MiB`;

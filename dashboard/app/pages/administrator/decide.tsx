@@ -3,12 +3,14 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   CommitLine,
-  ErrorSummary,
   Failure,
+  Form,
   Link,
   Notice,
+  Outcome,
   Page as Frame,
   Panel,
+  problemIf,
   RadiosField,
   Summary,
   TextArea,
@@ -39,7 +41,11 @@ export function Page({ parameters }: PageProps) {
       <Ready state={person} what={t('administrator.reading')}>
         {(detail) => (
           <>
-            {decided === undefined ? null : <Outcome id={id} decided={decided} role={detail.role} />}
+            {decided === undefined ? null : (
+              <Outcome>
+                <Decision id={id} decided={decided} role={detail.role} />
+              </Outcome>
+            )}
             <Summary rows={profileRows(detail)} />
             {decided === undefined ? (
               <Application
@@ -60,7 +66,15 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-function Outcome({ id, decided, role }: { id: string; decided: Decided & { choice: Choice }; role: string }) {
+function Decision({
+  id,
+  decided,
+  role,
+}: {
+  id: string;
+  decided: Decided & { choice: Choice };
+  role: string;
+}) {
   const { choice, remaining, height } = decided;
   const key =
     choice === 'refuse' ? ('refused' as const) : remaining > 0 ? ('half' as const) : ('approved' as const);
@@ -114,13 +128,14 @@ function Voice({ detail, identifiers, onDecided }: VoiceProps & { identifiers: U
   if (detail.state !== 'pending') {
     return <Notice title={t('administrator.decide.over')}>{t('administrator.decide.over.text')}</Notice>;
   }
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
+  const submit = (): void => {
     const found: Problem[] = [
-      ...(choice === undefined ? [{ field: 'choice', text: t('administrator.decide.choice.missing') }] : []),
-      ...(choice === 'refuse' && reason.trim() === ''
-        ? [{ field: 'reason', text: t('administrator.decide.reason.missing') }]
-        : []),
+      ...problemIf(choice === undefined, 'choice', t('administrator.decide.choice.missing')),
+      ...problemIf(
+        choice === 'refuse' && reason.trim() === '',
+        'reason',
+        t('administrator.decide.reason.missing'),
+      ),
     ];
     setProblems(found);
     if (found.length > 0 || choice === undefined) return;
@@ -137,8 +152,7 @@ function Voice({ detail, identifiers, onDecided }: VoiceProps & { identifiers: U
         {t('administrator.voices', { count: approvals, needed })}{' '}
         {isDecidedByMe ? t('administrator.decide.given') : null}
       </p>
-      <form class="decision" noValidate onSubmit={submit}>
-        <ErrorSummary problems={problems} />
+      <Form onSubmit={submit} problems={problems}>
         <Fields
           choice={choice}
           onChoose={setChoice}
@@ -147,13 +161,13 @@ function Voice({ detail, identifiers, onDecided }: VoiceProps & { identifiers: U
           problems={problems}
           isDecidedByMe={isDecidedByMe}
         />
-        {act.error === undefined ? null : <Failure error={act.error} />}
+        <Failure error={act.error} />
         <div class="actions">
           <Button type="submit" kind={choice === 'refuse' ? 'danger' : 'primary'} isBusy={act.isRunning}>
             {t('administrator.decide.submit')}
           </Button>
         </div>
-      </form>
+      </Form>
     </Panel>
   );
 }

@@ -1,21 +1,24 @@
 import { useState } from 'preact/hooks';
 import { Page as Frame } from '../../design/index.ts';
+import { path } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
 import { EmergencyList } from '../parts/emergency-list.tsx';
 import { More, STEP } from '../parts/more.tsx';
 import { Ready } from '../parts/ready.tsx';
 
-/** Emergency accesses in which the institution has a part: to vouch for, to end, to judge. */
+/** Emergency accesses to vouch for, end and judge: those in which the institution has a part, and for an auditor all. */
 export function Page() {
+  const role = path.value.startsWith('/auditor') ? 'auditor' : 'administrator';
   const [limit, setLimit] = useState(STEP);
-  const emergencies = useCall('administrator.emergencies', { limit });
+  const emergencies = useCall(`${role}.emergencies`, { limit });
+  const action = role === 'auditor' ? 'auditor.review' : 'administrator.emergency-act';
   return (
-    <Frame isWide title={t('administrator.emergencies.title')} lead={t('administrator.emergencies.lead')}>
+    <Frame isWide title={t(`${role}.emergencies.title`)} lead={t(`${role}.emergencies.lead`)}>
       <Ready state={emergencies} what={t('administrator.reading')}>
         {({ lines, older }) => (
           <>
-            <EmergencyList lines={lines} action="administrator.emergency-act" onDone={emergencies.reload} />
+            <EmergencyList lines={lines} action={action} onDone={emergencies.reload} />
             <More older={older} onMore={() => setLimit(limit + STEP)} />
           </>
         )}

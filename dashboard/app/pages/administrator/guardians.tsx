@@ -4,13 +4,13 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { GuardianshipTag } from '../parts/guardianship.tsx';
-import { PersonName, shortId } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { ProposeGuardian } from './propose-guardian.tsx';
 import { useQuestion } from '../../state/use-question.ts';
 import type { Asking } from '../../state/use-question.ts';
 import { Question } from '../parts/question.tsx';
 import { When } from '../parts/when.tsx';
+import { Who, whoText } from './who.tsx';
 
 type Line = OutputOf<'administrator.guardianships'>['lines'][number];
 interface Asked {
@@ -53,12 +53,12 @@ function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked
           id: 'patient',
           label: t('ties.guardian.office.patient'),
           isHead: true,
-          cell: ({ patient, patientName }) => <PersonName name={patientName} id={patient} />,
+          cell: ({ patient, patientName }) => <Who id={patient} name={patientName} role="patient" />,
         },
         {
           id: 'guardian',
           label: t('ties.guardian.office.guardian'),
-          cell: ({ guardian, guardianName }) => <PersonName name={guardianName} id={guardian} />,
+          cell: ({ guardian, guardianName }) => <Who id={guardian} name={guardianName} role="patient" />,
         },
         {
           id: 'state',
@@ -87,7 +87,7 @@ function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked
   );
 }
 
-const called = (name: string, id: string): string => (name === '' ? shortId(id) : name);
+const called = (name: string, id: string): string => whoText({ id, name, role: 'patient' });
 
 function Acts({ line, onAsk }: { line: Line; onAsk: (asked: Asked) => void }) {
   const { state, isProposedByMe } = line;

@@ -2,7 +2,7 @@ import { Table, Time } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { kindText } from '../parts/kinds.ts';
-import { PersonName } from '../parts/person-name.tsx';
+import { Who } from './who.tsx';
 
 type Entry = OutputOf<'administrator.person'>['history'][number];
 
@@ -26,7 +26,7 @@ export function History({ history }: { history: readonly Entry[] }) {
         {
           id: 'by',
           label: t('administrator.history.by'),
-          cell: ({ sender, byName }) => <PersonName id={sender} name={byName} />,
+          cell: ({ by }) => <Who {...by} />,
         },
         { id: 'when', label: t('administrator.history.when'), cell: ({ timeMs }) => <Time atMs={timeMs} /> },
       ]}

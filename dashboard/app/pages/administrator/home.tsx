@@ -75,12 +75,12 @@ function People({ now }: { now: OutputOf<'administrator.home'> }) {
           ...ROLES.map((role) => ({
             label: t(`administrator.count.${role}`),
             value: now.active[role] ?? 0,
-            to: '/administrator/people',
+            to: `/administrator/people?role=${role}&state=active`,
           })),
           {
             label: t('administrator.count.suspended'),
             value: now.suspended,
-            to: '/administrator/people',
+            to: '/administrator/people?state=suspended',
           },
         ]}
       />

@@ -6,6 +6,7 @@ import {
   Failure,
   Link,
   Notice,
+  Outcome,
   Page as Frame,
   Panel,
   Summary,
@@ -26,7 +27,13 @@ export function MovePage({ id }: { id: string }) {
   const [height, setHeight] = useState<number>();
   return (
     <Frame title={t('administrator.move.title')} lead={t('administrator.move.lead')}>
-      {height === undefined ? <Wish id={id} onReceived={setHeight} /> : <Received id={id} height={height} />}
+      {height === undefined ? (
+        <Wish id={id} onReceived={setHeight} />
+      ) : (
+        <Outcome>
+          <Received id={id} height={height} />
+        </Outcome>
+      )}
       <p>
         <Link to="/administrator/moves">{t('administrator.move.back')}</Link>
       </p>
@@ -90,7 +97,7 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
       <Panel title={t('administrator.move.does')}>
         <p>{t('administrator.move.does.text')}</p>
         <p class="soft">{t('administrator.move.refuse')}</p>
-        {act.error === undefined ? null : <Failure error={act.error} />}
+        <Failure error={act.error} />
         {isDue ? (
           <div class="actions">
             <Button disabled={identifiers === undefined} isBusy={act.isRunning} onClick={() => void sign()}>

@@ -3,10 +3,10 @@ import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { MovePage } from './move.tsx';
 import { When } from '../parts/when.tsx';
+import { Who } from './who.tsx';
 
 type Line = OutputOf<'administrator.moves'>['coming'][number];
 
@@ -54,7 +54,7 @@ function Moves({ lines, way }: { lines: readonly Line[]; way: 'coming' | 'leavin
           isHead: true,
           cell: ({ id, name }) => (
             <Link to={`/administrator/${isComing ? 'moves' : 'people'}/${id}`}>
-              <PersonName name={name} id={id} />
+              <Who id={id} name={name} role="patient" />
             </Link>
           ),
         },

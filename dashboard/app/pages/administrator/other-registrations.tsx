@@ -1,27 +1,17 @@
 import { useState } from 'preact/hooks';
-import {
-  Button,
-  DateField,
-  ErrorSummary,
-  Failure,
-  Link,
-  Notice,
-  Panel,
-  Progress,
-  TextField,
-} from '../../design/index.ts';
+import { Button, Failure, Form, Link, Notice, Panel, Progress } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { CallError } from '../../worker/call-error.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
+import { IdentityFields, missingIn } from '../parts/identity-fields.tsx';
+import type { Identity } from '../parts/identity-fields.tsx';
+import { Who } from './who.tsx';
 
 type Detail = Pick<OutputOf<'administrator.move'>, 'id' | 'profile'>;
 type Found = OutputOf<'administrator.look-for'>;
 
-const FIELDS = ['family', 'given', 'birthDate'] as const;
-type Said = Record<(typeof FIELDS)[number], string>;
 const LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
 
 /**
@@ -39,15 +29,15 @@ export function OtherRegistrations({
   onKnown: (identifiers: Uint8Array[] | undefined) => void;
 }) {
   const look = useAction('administrator.look-for');
-  const [said, setSaid] = useState<Said>({
+  const [said, setSaid] = useState<Identity>({
     family: profile?.family ?? '',
     given: profile?.given ?? '',
     birthDate: profile?.birthDate ?? '',
   });
   const [found, setFound] = useState<Found>();
   const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const change = (part: Partial<Said>): void => {
-    setSaid({ ...said, ...part });
+  const change = (next: Identity): void => {
+    setSaid(next);
     setFound(undefined);
     onKnown(undefined);
   };
@@ -56,26 +46,29 @@ export function OtherRegistrations({
     setFound(next);
     onKnown(next?.identifiers);
   };
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
-    const missing = FIELDS.filter((field) => said[field].trim() === '');
-    setProblems(missing.map((field) => ({ field, text: t('administrator.move.missing') })));
+  const submit = (): void => {
+    const missing = missingIn(said, t('administrator.move.missing'));
+    setProblems(missing);
     if (missing.length === 0) void ask();
   };
   return (
     <Panel title={t('administrator.move.document')}>
       <div class="stack">
         <p class="soft">{t('administrator.move.document.text')}</p>
-        <form noValidate onSubmit={submit}>
-          <ErrorSummary problems={problems} />
-          <Fields said={said} onChange={change} problems={problems} />
+        <Form onSubmit={submit} problems={problems}>
+          <IdentityFields
+            labelOf={(field) => t(`administrator.profile.${LABELS[field]}`)}
+            said={said}
+            onChange={change}
+            problems={problems}
+          />
           {look.isRunning ? <Progress step={look.step} label={t('administrator.move.looking')} /> : null}
           <div class="actions">
             <Button type="submit" kind="secondary" isBusy={look.isRunning}>
               {t('administrator.move.look')}
             </Button>
           </div>
-        </form>
+        </Form>
         {found === undefined ? null : <Answer found={found} before={before} />}
         {look.error === undefined ? null : (
           <Blind error={look.error} before={before} onChosen={() => onKnown([])} />
@@ -96,9 +89,8 @@ function Answer({ found: { matches, unchecked }, before }: { found: Found; befor
             {matches.map(({ id, institution }) => (
               <li key={id}>
                 <Link to={`/administrator/people/${id}`}>
-                  <PersonName name="" id={id} />
-                </Link>{' '}
-                {t('administrator.move.matches.at', { institution })}
+                  <Who id={id} name="" role="patient" home={institution} />
+                </Link>
               </li>
             ))}
           </ul>
@@ -109,30 +101,6 @@ function Answer({ found: { matches, unchecked }, before }: { found: Found; befor
         <p>{t('administrator.move.unchecked', { names: unchecked.join(', ') })}</p>
       )}
     </div>
-  );
-}
-
-function Fields(props: {
-  said: Said;
-  onChange: (part: Partial<Said>) => void;
-  problems: readonly Problem[];
-}) {
-  return (
-    <>
-      {FIELDS.map((field) => {
-        const Field = field === 'birthDate' ? DateField : TextField;
-        return (
-          <Field
-            key={field}
-            name={field}
-            label={t(`administrator.profile.${LABELS[field]}`)}
-            value={props.said[field]}
-            onInput={(text) => props.onChange({ [field]: text })}
-            problems={props.problems}
-          />
-        );
-      })}
-    </>
   );
 }
 

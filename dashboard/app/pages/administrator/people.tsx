@@ -1,26 +1,34 @@
 import '../parts/parts.css';
 import { useState } from 'preact/hooks';
-import { Empty, Link, Page as Frame, SelectField, Table, TextField, Time } from '../../design/index.ts';
+import { Data, Empty, Link, Page as Frame, SelectField, Table, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { isNamed } from '../../words/name-match.ts';
 import { t } from '../../words/translate.ts';
 import { More, STEP } from '../parts/more.tsx';
-import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { roleText, StateTag } from './states.tsx';
+import { Who, whoText } from './who.tsx';
+import { query } from '../../router/location.ts';
+import { dateText } from '../../words/dates.ts';
 
 type Line = OutputOf<'administrator.people'>['people'][number];
 
 const ROLES = ['', 'patient', 'doctor', 'researcher', 'auditor', 'administrator'] as const;
+const STATES = ['', 'pending', 'active', 'suspended', 'refused'] as const;
 
 /** Everybody of the institution, whatever became of the application. */
 export function Page() {
-  const [role, setRole] = useState<(typeof ROLES)[number]>('');
+  const asked = new URLSearchParams(query.value);
+  const [role, setRole] = useState(ROLES.find((each) => each === asked.get('role')) ?? '');
+  const [state, setState] = useState(STATES.find((each) => each === asked.get('state')) ?? '');
   const [text, setText] = useState('');
   const [limit, setLimit] = useState(STEP);
-  // A name is looked for among all.
-  const people = useCall('administrator.people', { role, limit: text.trim() === '' ? limit : null });
+  // A name or a state is looked for among all.
+  const people = useCall('administrator.people', {
+    role,
+    limit: `${text.trim()}${state}` === '' ? limit : null,
+  });
   return (
     <Frame isWide title={t('administrator.people.title')} lead={t('administrator.people.lead')}>
       <div class="filters" role="search">
@@ -41,11 +49,18 @@ export function Page() {
             label: each === '' ? t('administrator.people.all') : roleText(each),
           }))}
         />
+        <SelectField
+          name="people-state"
+          label={t('administrator.column.state')}
+          value={state}
+          onChange={setState}
+          options={STATES.map((value) => ({ value, label: t(`administrator.state.${value || 'any'}`) }))}
+        />
       </div>
       <Ready state={people} what={t('administrator.reading')}>
         {({ people: all, older }) => (
           <>
-            <Found all={all} older={older} text={text} />
+            <Found all={all.filter((one) => state === '' || one.state === state)} older={older} text={text} />
             <More older={older} onMore={() => setLimit(limit + STEP)} />
           </>
         )}
@@ -56,7 +71,7 @@ export function Page() {
 
 function Found({ all, older, text }: { all: readonly Line[]; older: number; text: string }) {
   const wanted = text.trim().toLowerCase();
-  const found = all.filter((one) => isNamed(one.name, text) || one.id.startsWith(wanted));
+  const found = all.filter((one) => isNamed(whoText(one), text) || one.id.startsWith(wanted));
   if (found.length === 0) {
     return (
       <Empty title={t('administrator.people.empty')}>
@@ -75,10 +90,10 @@ function Found({ all, older, text }: { all: readonly Line[]; older: number; text
           id: 'name',
           label: t('administrator.column.name'),
           isHead: true,
-          sort: ({ name }) => name.toLowerCase(),
-          cell: ({ id, name }) => (
-            <Link to={`/administrator/people/${id}`}>
-              <PersonName name={name} id={id} />
+          sort: (one) => whoText(one).toLowerCase(),
+          cell: (one) => (
+            <Link to={`/administrator/people/${one.id}`}>
+              <Who {...one} />
             </Link>
           ),
         },
@@ -98,7 +113,7 @@ function Found({ all, older, text }: { all: readonly Line[]; older: number; text
           id: 'since',
           label: t('administrator.column.applied'),
           sort: ({ registeredAtMs }) => registeredAtMs,
-          cell: ({ registeredAtMs }) => <Time atMs={registeredAtMs} />,
+          cell: ({ registeredAtMs }) => <Data>{dateText(registeredAtMs)}</Data>,
         },
       ]}
     />

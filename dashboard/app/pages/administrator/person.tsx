@@ -104,7 +104,7 @@ function Standing({ detail, onDone }: { detail: Detail; onDone: (height: number)
           {t('administrator.standing.ended')}
         </p>
       ) : null}
-      {end.error === undefined ? null : <Failure error={end.error} />}
+      <Failure error={end.error} />
       <StandingDialog
         detail={detail}
         asked={asked}

@@ -2,9 +2,10 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   DateField,
-  ErrorSummary,
   Failure,
+  Form,
   Panel,
+  problemIf,
   SelectField,
   TextField,
 } from '../../design/index.ts';
@@ -12,8 +13,8 @@ import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { shortId } from '../parts/person-name.tsx';
 import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
+import { whoText } from './who.tsx';
 
 type Patients = OutputOf<'administrator.guardianships'>['patients'];
 
@@ -37,15 +38,13 @@ const guardianOf = ({ chosen, number }: Proposal): string =>
 function problemsOf(said: Proposal): Problem[] {
   const { patient, chosen, until } = said;
   const guardian = guardianOf(said);
-  const found = (isWrong: boolean, field: string, text: string): Problem[] =>
-    isWrong ? [{ field, text }] : [];
   const field = chosen === ELSEWHERE ? 'number' : 'guardian';
   return [
-    ...found(patient === '', 'patient', t('ties.guardian.office.patient.missing')),
-    ...found(chosen === '', 'guardian', t('ties.guardian.office.guardian.missing')),
-    ...found(chosen === ELSEWHERE && guardian === '', 'number', t('ties.guardian.office.number.wrong')),
-    ...found(patient !== '' && guardian === patient, field, t('ties.guardian.office.same')),
-    ...found(
+    ...problemIf(patient === '', 'patient', t('ties.guardian.office.patient.missing')),
+    ...problemIf(chosen === '', 'guardian', t('ties.guardian.office.guardian.missing')),
+    ...problemIf(chosen === ELSEWHERE && guardian === '', 'number', t('ties.guardian.office.number.wrong')),
+    ...problemIf(patient !== '' && guardian === patient, field, t('ties.guardian.office.same')),
+    ...problemIf(
       until < dayAfter(1) || until > dayAfter(DAYS_MAX),
       'until',
       t('ties.guardian.office.until.wrong'),
@@ -76,8 +75,7 @@ export function ProposeGuardian({
     setSaid({ ...said, patient: '', chosen: '', number: '' });
     onDone(done);
   };
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
+  const submit = (): void => {
     const found = problemsOf(said);
     setProblems(found);
     if (found.length === 0) void sign();
@@ -85,16 +83,15 @@ export function ProposeGuardian({
   return (
     <Panel title={t('ties.guardian.office.propose')}>
       <p class="soft">{t('ties.guardian.office.propose.text')}</p>
-      <form noValidate onSubmit={submit}>
-        <ErrorSummary problems={problems} />
+      <Form onSubmit={submit} problems={problems}>
         <Fields said={said} set={(part) => setSaid({ ...said, ...part })} {...{ patients, problems }} />
-        {act.error === undefined ? null : <Failure error={act.error} />}
+        <Failure error={act.error} />
         <div class="actions">
           <Button type="submit" isBusy={act.isRunning}>
             {t('ties.guardian.office.submit')}
           </Button>
         </div>
-      </form>
+      </Form>
     </Panel>
   );
 }
@@ -106,7 +103,9 @@ function Fields(props: {
   problems: readonly Problem[];
 }) {
   const { said, set, patients, problems } = props;
-  const options = patients.map(({ id, name }) => ({ value: id, label: name === '' ? shortId(id) : name }));
+  const options = patients
+    .map((one) => ({ value: one.id, label: whoText({ ...one, role: 'patient' }) }))
+    .toSorted((a, b) => a.label.localeCompare(b.label));
   const none = { value: '', label: t('ties.guardian.office.choose') };
   return (
     <>

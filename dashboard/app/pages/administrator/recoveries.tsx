@@ -3,7 +3,7 @@ import { Agreed, Button, Data, Failure, Table, Time } from '../../design/index.t
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
+import { Who } from './who.tsx';
 
 type Line = OutputOf<'administrator.recoveries'>[number];
 
@@ -33,13 +33,13 @@ export function Recoveries({ lines, onDone }: { lines: readonly Line[]; onDone: 
         caption={t('administrator.recovery.open')}
         isCaptionHidden
         rows={lines}
-        keyOf={({ person }) => person}
+        keyOf={({ person }) => person.id}
         columns={[
           {
             id: 'name',
             label: t('administrator.column.name'),
             isHead: true,
-            cell: ({ person, name }) => <PersonName name={name} id={person} />,
+            cell: ({ person }) => <Who {...person} />,
           },
           {
             id: 'fingerprint',
@@ -57,11 +57,11 @@ export function Recoveries({ lines, onDone }: { lines: readonly Line[]; onDone: 
             cell: ({ person, finishFromMs, isStartedByMe }) => (
               <>
                 {!isStartedByMe && Date.now() >= finishFromMs ? (
-                  <Button kind="secondary" isBusy={act.isRunning} onClick={() => run('finish', person)}>
+                  <Button kind="secondary" isBusy={act.isRunning} onClick={() => run('finish', person.id)}>
                     {t('administrator.recovery.finish')}
                   </Button>
                 ) : null}
-                <Button kind="quiet" isBusy={act.isRunning} onClick={() => run('veto', person)}>
+                <Button kind="quiet" isBusy={act.isRunning} onClick={() => run('veto', person.id)}>
                   {t('administrator.recovery.veto')}
                 </Button>
               </>
@@ -69,7 +69,7 @@ export function Recoveries({ lines, onDone }: { lines: readonly Line[]; onDone: 
           },
         ]}
       />
-      {act.error === undefined ? null : <Failure error={act.error} />}
+      <Failure error={act.error} />
     </>
   );
 }

@@ -6,6 +6,7 @@ import {
   Failure,
   FileField,
   Notice,
+  Outcome,
   Page as Frame,
   Panel,
   Summary,
@@ -13,9 +14,10 @@ import {
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { Recoveries } from './recoveries.tsx';
+import { Who } from './who.tsx';
+import type { OutputOf } from '../../worker/calls.ts';
 
 const FILE_BYTES_MAX = 64 * 1024;
 
@@ -43,7 +45,7 @@ function Start({ onStarted }: { onStarted: () => void }) {
   const [height, setHeight] = useState<number>();
   const read = useAction('administrator.read-recovery');
   const act = useAction('administrator.recovery-act');
-  const [file, setFile] = useState<{ person: string; name: string; fingerprint: string }>();
+  const [file, setFile] = useState<OutputOf<'administrator.read-recovery'>>();
   const choose = async ([chosen]: File[]): Promise<void> => {
     setFile(undefined);
     setHeight(undefined);
@@ -65,16 +67,15 @@ function Start({ onStarted }: { onStarted: () => void }) {
         }
         onChoose={(files) => void choose(files)}
       />
-      {read.error === undefined ? null : <Failure error={read.error} />}
+      <Failure error={read.error} />
       {file === undefined ? null : (
         <>
           <Summary
             rows={[
               {
                 label: t('administrator.column.name'),
-                value: <PersonName name={file.name} id={file.person} />,
+                value: <Who {...file.person} />,
               },
-              { label: t('administrator.profile.id'), value: <Data isCode>{file.person}</Data> },
               {
                 label: t('administrator.recovery.fingerprint'),
                 value: <Data isCode>{file.fingerprint}</Data>,
@@ -96,9 +97,11 @@ function Start({ onStarted }: { onStarted: () => void }) {
               {t('administrator.recovery.submit')}
             </Button>
           ) : (
-            <CommitLine height={height} />
+            <Outcome>
+              <CommitLine height={height} />
+            </Outcome>
           )}
-          {act.error === undefined ? null : <Failure error={act.error} />}
+          <Failure error={act.error} />
         </>
       )}
     </Panel>

@@ -6,13 +6,7 @@ const moves = () => import('./moves.tsx');
 
 export const administratorRoutes: Route[] = [
   page('', 'administrator.home.title', () => import('./home.tsx'), 10, 'administrator.home.menu'),
-  page(
-    '/approvals',
-    'administrator.approvals.title',
-    () => import('./approvals.tsx'),
-    20,
-    'administrator.approvals.menu',
-  ),
+  page('/approvals', 'administrator.approvals.title', () => import('./approvals.tsx'), 20),
   page('/approvals/:id', 'administrator.decide.title', () => import('./decide.tsx')),
   page('/moves', 'administrator.moves.menu', moves, 25),
   page('/moves/:id', 'administrator.moves.menu', moves),
@@ -46,12 +40,6 @@ export const administratorRoutes: Route[] = [
     40,
     'administrator.emergencies.menu',
   ),
-  page(
-    '/backups',
-    'administrator.backups.title',
-    () => import('./backups.tsx'),
-    70,
-    'administrator.backups.menu',
-  ),
+  page('/backups', 'administrator.backups.title', () => import('./backups.tsx'), 70),
   page('/node', 'administrator.node.title', () => import('./node.tsx'), 60, 'administrator.node.menu'),
 ];

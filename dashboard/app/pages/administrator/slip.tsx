@@ -8,6 +8,7 @@ import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { roleText } from './states.tsx';
+import { Who } from './who.tsx';
 
 const STEPS = ['open', 'sign-in', 'check', 'recovery'] as const;
 
@@ -37,9 +38,8 @@ export function Page({ parameters }: PageProps) {
 }
 
 function Slip({ detail }: { detail: OutputOf<'administrator.person'> }) {
-  const { profile, role, home, id } = detail;
+  const { role, home, id } = detail;
   const address = location.origin;
-  const name = profile === null ? '' : `${profile.family.toUpperCase()}, ${profile.given}`;
   const network = status.value?.network;
   return (
     <section class="slip" aria-label={t('administrator.slip.title')}>
@@ -57,7 +57,9 @@ function Slip({ detail }: { detail: OutputOf<'administrator.person'> }) {
           {t('administrator.slip.made')} <Data>{dateText(Date.now())}</Data>
         </p>
       </div>
-      <p class="slip-name">{name === '' ? t('design.unknown') : <Data>{name}</Data>}</p>
+      <p class="slip-name">
+        <Who {...detail} />
+      </p>
       <p>{t('administrator.slip.active', { role: roleText(role) })}</p>
       <div class="slip-body">
         <ol>

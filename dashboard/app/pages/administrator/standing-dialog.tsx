@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, Dialog, Failure, TextArea } from '../../design/index.ts';
+import { Button, Dialog, Failure, Form, TextArea } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -17,8 +17,7 @@ export function StandingDialog(props: {
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const act = useAction('administrator.decide');
   if (asked === undefined) return null;
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
+  const submit = (): void => {
     const found =
       asked === 'suspend' && reason.trim() === ''
         ? [{ field: 'standing-reason', text: t('administrator.decide.reason.missing') }]
@@ -39,7 +38,7 @@ export function StandingDialog(props: {
     >
       <p>{t(`administrator.standing.${asked}.text`)}</p>
       {isDual ? <p>{t('administrator.standing.reinstate.dual')}</p> : null}
-      <form noValidate onSubmit={submit}>
+      <Form onSubmit={submit}>
         <TextArea
           name="standing-reason"
           label={t('administrator.decide.reason')}
@@ -50,13 +49,13 @@ export function StandingDialog(props: {
           problems={problems}
           lengthMax={1000}
         />
-        {act.error === undefined ? null : <Failure error={act.error} />}
+        <Failure error={act.error} />
         <div class="actions">
           <Button type="submit" kind={asked === 'suspend' ? 'danger' : 'primary'} isBusy={act.isRunning}>
             {t(`administrator.standing.${asked}`)}
           </Button>
         </div>
-      </form>
+      </Form>
     </Dialog>
   );
 }

@@ -1,10 +1,11 @@
-import { Data, Empty, Notice, Page as Frame, ProofLine, Table, Tag, Time } from '../../design/index.ts';
+import { Data, Empty, Link, Notice, Page as Frame, ProofLine, Table, Tag, Time } from '../../design/index.ts';
 import type { Column } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
+import { shortId } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
+import { Who, whoText } from '../administrator/who.tsx';
 
 type Activity = OutputOf<'auditor.activity'>['people'][number];
 
@@ -28,7 +29,7 @@ export function Page() {
                 caption={t('auditor.activity.title')}
                 isCaptionHidden
                 rows={people}
-                keyOf={({ person }) => person}
+                keyOf={({ person }) => person.id}
                 columns={columns()}
               />
               <ProofLine {...proof} />
@@ -56,13 +57,12 @@ const columns = (): Column<Activity>[] => [
     id: 'who',
     label: t('auditor.activity.who'),
     isHead: true,
-    sort: ({ name, person }) => name || person,
-    cell: ({ person, name, home, standsOut }) => (
+    sort: ({ person }) => whoText(person),
+    cell: ({ person, standsOut }) => (
       <>
-        <PersonName id={person} name={name} />{' '}
-        <span class="soft small">
-          <Data>{home}</Data>
-        </span>
+        <Link to={`/auditor?concerning=${shortId(person.id)}`}>
+          <Who {...person} withHome />
+        </Link>{' '}
         {standsOut ? <Tag tone="halt">{t('auditor.activity.stands-out')}</Tag> : null}
       </>
     ),

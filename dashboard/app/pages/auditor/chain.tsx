@@ -6,6 +6,7 @@ import {
   Data,
   Failure,
   Notice,
+  Outcome,
   Page as Frame,
   Panel,
   Progress,
@@ -42,8 +43,12 @@ export function Page() {
         ) : null}
       </div>
       {verify.isRunning ? <Progress step={verify.step} label={t('auditor.replaying')} /> : null}
-      {verify.error === undefined ? null : <Failure error={verify.error} onRetry={start} />}
-      {report === undefined ? null : <Verified report={report} />}
+      <Failure error={verify.error} onRetry={start} />
+      {report === undefined ? null : (
+        <Outcome>
+          <Verified report={report} />
+        </Outcome>
+      )}
       <Panel title={t('auditor.chain.what')}>
         <ul class="bullets">
           {(['certificates', 'links', 'signatures', 'rules', 'roots'] as const).map((each) => (

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Data, Empty, Link, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
+import { Empty, Link, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
 import type { Column } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -7,18 +7,19 @@ import { numberText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { kindText } from '../parts/kinds.ts';
 import { More, STEP } from '../parts/more.tsx';
-import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
-import { emptyForm, filterOf } from './filter.ts';
+import { emptyForm, filterOf, formOf } from './filter.ts';
 import type { FilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
+import { Who } from '../administrator/who.tsx';
+import { query } from '../../router/location.ts';
 
 type EventPage = OutputOf<'auditor.events'>;
 type Line = EventPage['lines'][number];
 
 /** What happened on this ledger, newest first; what fits a filter is found by executing it anew in this browser. */
 export function Page() {
-  const [form, setForm] = useState<FilterForm>(emptyForm);
+  const [form, setForm] = useState(() => formOf(query.value));
   const [shown, setShown] = useState(STEP);
   const events = useCall('auditor.events', { filter: filterOf(form), shown });
   return (
@@ -28,7 +29,7 @@ export function Page() {
       lead={t('auditor.events.lead')}
       actions={
         <Link kind="secondary" to="/auditor/export">
-          {t('auditor.export.menu')}
+          {t('auditor.export.title')}
         </Link>
       }
     >
@@ -82,14 +83,7 @@ const columns = ({ concerning, name }: FilterForm): Column<Line>[] => [
   {
     id: 'by',
     label: t('auditor.column.by'),
-    cell: ({ sender, senderName, senderHome }) => (
-      <>
-        <PersonName id={sender} name={senderName} />{' '}
-        <span class="soft small">
-          <Data>{senderHome}</Data>
-        </span>
-      </>
-    ),
+    cell: ({ sender }) => <Who {...sender} withHome />,
   },
   {
     id: 'patient',
@@ -98,7 +92,7 @@ const columns = ({ concerning, name }: FilterForm): Column<Line>[] => [
       patient === null ? (
         <span class="soft">–</span>
       ) : (
-        <PersonName id={patient} name={patient === concerning ? name : ''} />
+        <Who {...patient} name={patient.id === concerning ? name : ''} />
       ),
   },
   {
@@ -114,15 +108,16 @@ const columns = ({ concerning, name }: FilterForm): Column<Line>[] => [
 ];
 
 function What({ line }: { line: Line }) {
-  const { kind, subject, subjectName, sender, patient, records } = line;
-  const isOther = subject !== null && subject !== sender && subject !== patient;
+  const { kind, subject, sender, patient, records } = line;
+  const isOther =
+    subject !== null && subject.role !== '' && subject.id !== sender.id && subject.id !== patient?.id;
   return (
     <>
       {kindText(kind)}
       {isOther ? (
         <>
           {': '}
-          <PersonName id={subject} name={subjectName} />
+          <Who {...subject} />
         </>
       ) : null}
       {records > 0 ? <span class="soft small"> {t('auditor.records', { count: records })}</span> : null}

@@ -68,7 +68,7 @@ export function Page() {
         </div>
       </Panel>
       {make.isRunning ? <Progress step={make.step} label={t('auditor.export.making')} /> : null}
-      {make.error === undefined ? null : <Failure error={make.error} />}
+      <Failure error={make.error} />
       {made === undefined ? null : (
         <p role="status">
           {t('auditor.export.made', { name: made.name, count: made.count, height: made.height })}

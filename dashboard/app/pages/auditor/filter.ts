@@ -26,6 +26,12 @@ export const emptyForm: FilterForm = {
   to: '',
 };
 
+/** Of an address that leads to the events of one person. */
+export function formOf(search: string): FilterForm {
+  const concerning = new URLSearchParams(search).get('concerning');
+  return concerning === null ? emptyForm : { ...emptyForm, concerning };
+}
+
 /** Days begin and end in the reader's own zone; the last day counts in whole. */
 export function filterOf({ groups, concerning, institution, from, to }: FilterForm): EventFilter {
   const day = (text: string): number | null => (text === '' ? null : new Date(`${text}T00:00`).getTime());

@@ -1,8 +1,8 @@
 import { Data, Empty, Notice, Page as Frame, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
+import { Who } from '../administrator/who.tsx';
 
 /** What a code means for who judges people; the others are about machines. */
 const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | 'unvouched' | 'late'>> = {
@@ -49,18 +49,12 @@ export function Page() {
                 {
                   id: 'who',
                   label: t('auditor.refusals.who'),
-                  cell: ({ about, delegateName }) =>
-                    about === null ? (
-                      t('design.unknown')
-                    ) : (
-                      <PersonName id={about.delegate} name={delegateName} />
-                    ),
+                  cell: ({ about }) => (about === null ? t('design.unknown') : <Who {...about.delegate} />),
                 },
                 {
                   id: 'patient',
                   label: t('auditor.column.patient'),
-                  cell: ({ about }) =>
-                    about === null ? t('design.unknown') : <PersonName id={about.patient} name="" />,
+                  cell: ({ about }) => (about === null ? t('design.unknown') : <Who {...about.patient} />),
                 },
                 {
                   id: 'count',

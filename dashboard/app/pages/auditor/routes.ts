@@ -9,14 +9,14 @@ const filtered = pagesOf('auditor', ['administrator', 'doctor']);
 export const auditorRoutes: Route[] = [
   filtered('', 'auditor.events.title', () => import('./events.tsx'), 10, 'auditor.events.menu'),
   page('/activity', 'auditor.activity.title', () => import('./activity.tsx'), 15, 'auditor.activity.menu'),
-  page('/chain', 'auditor.chain.title', () => import('./chain.tsx'), 20, 'auditor.chain.menu'),
+  page('/chain', 'auditor.chain.title', () => import('./chain.tsx'), 20),
   page(
     '/emergencies',
     'auditor.emergencies.title',
-    () => import('./emergencies.tsx'),
+    () => import('../administrator/emergencies.tsx'),
     30,
     'auditor.emergencies.menu',
   ),
   page('/refusals', 'auditor.refusals.title', () => import('./refusals.tsx'), 40, 'auditor.refusals.menu'),
-  filtered('/export', 'auditor.export.title', () => import('./export.tsx'), 50, 'auditor.export.menu'),
+  filtered('/export', 'auditor.export.title', () => import('./export.tsx'), 50),
 ];

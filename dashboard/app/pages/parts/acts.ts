@@ -17,9 +17,7 @@ export function whoText(name: string, id: string, isOwn: boolean): string {
 
 /** Who did it; somebody without a name by role and institution. */
 export function actorText({ actorName, actorRole, actorHome, actor, isOwn }: AccessLine): string {
-  // A first administrator is called by institution and seat, `north 1`, which tells a patient nothing.
-  const isSeat = actorRole === 'administrator' && actorName.replace(/ \d+$/, '') === actorHome;
-  if (isOwn || (actorName !== '' && !isSeat)) return whoText(actorName, actor, isOwn);
+  if (isOwn || actorName !== '') return whoText(actorName, actor, isOwn);
   if (actorRole === 'device') return t('patient.accesses.device', { id: actor.slice(0, 8) });
   if (actorRole === 'administrator') return t('patient.accesses.administrator', { home: actorHome });
   return personText('', actor);

@@ -3,7 +3,7 @@ import { Agreed, Button, Data, Empty, Panel, Summary, Tag, Time } from '../../de
 import type { SummaryRow, Tone } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from './person-name.tsx';
+import { Who, whoText } from '../administrator/who.tsx';
 import { useQuestion } from '../../state/use-question.ts';
 import { Question } from './question.tsx';
 import { dateText } from '../../words/dates.ts';
@@ -82,9 +82,15 @@ function One({ line, onAsk }: { line: Line; onAsk: (act: Act) => void }) {
 function Parties({ line }: { line: Line }) {
   return (
     <>
-      <PersonName name={line.doctorName} id={line.doctor} /> <span class="arrow" aria-hidden="true" />
+      <Who name={line.doctorName} id={line.doctor} role="doctor" home={line.doctorHome} />{' '}
+      <span class="arrow" aria-hidden="true" />
       <span class="hidden">{t('administrator.emergency.for')}</span>{' '}
-      <PersonName name={line.patientName || (line.about?.name ?? '')} id={line.patient} />
+      <Who
+        name={line.patientName || (line.about?.name ?? '')}
+        id={line.patient}
+        role="patient"
+        home={line.patientHome}
+      />
     </>
   );
 }
@@ -147,10 +153,10 @@ function rowsOf(line: Line): SummaryRow[] {
     {
       label: t('administrator.emergency.countersigned'),
       value:
-        line.countersignedBy === '' ? (
+        line.countersignedBy === null ? (
           t('administrator.emergency.nobody')
         ) : (
-          <bdi translate={false}>{line.countersignedBy}</bdi>
+          <Who {...line.countersignedBy} />
         ),
     },
     {
@@ -176,7 +182,7 @@ function rowsOf(line: Line): SummaryRow[] {
         ? t(
             `administrator.emergency.verdict.${line.verdict === 'justified' ? 'justified' : 'not-justified'}`,
             {
-              name: line.reviewedBy,
+              name: line.reviewedBy.map(whoText).join(t('design.comma')),
             },
           )
         : t('administrator.emergency.verdict.none'),

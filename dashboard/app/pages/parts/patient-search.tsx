@@ -1,17 +1,16 @@
 import './parts.css';
 import { useState } from 'preact/hooks';
-import { Button, Data, DateField, Empty, Failure, Panel, Progress, TextField } from '../../design/index.ts';
+import { Button, Data, Empty, Failure, Panel, Progress } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-
-const FIELDS = ['family', 'given', 'birthDate'] as const;
-type Said = Record<(typeof FIELDS)[number], string>;
+import { IdentityFields, missingIn } from './identity-fields.tsx';
+import type { Identity } from './identity-fields.tsx';
 
 /** Finds a patient whom nobody here knows by what her document says. Stands within forms, so it is none itself. */
 export function PatientSearch({ onFound }: { onFound: (patient: { id: string; name: string }) => void }) {
-  const [said, setSaid] = useState<Said>();
+  const [said, setSaid] = useState<Identity>();
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [answer, setAnswer] = useState<OutputOf<'doctor.find-patient'>>();
   const look = useAction('doctor.find-patient');
@@ -23,8 +22,8 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
     );
   const name = `${said.given} ${said.family}`.trim();
   const find = async (): Promise<void> => {
-    const missing = FIELDS.filter((field) => said[field].trim() === '');
-    setProblems(missing.map((field) => ({ field: `find-${field}`, text: t('doctor.find.missing') })));
+    const missing = missingIn(said, t('doctor.find.missing'));
+    setProblems(missing);
     setAnswer(undefined);
     if (missing.length > 0) return;
     const next = await look.run(said);
@@ -45,29 +44,22 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
     >
       <Panel title={t('doctor.find.open')}>
         <div class="stack">
-          {FIELDS.map((field) => {
-            const Field = field === 'birthDate' ? DateField : TextField;
-            return (
-              <Field
-                key={field}
-                name={`find-${field}`}
-                label={t(`doctor.find.${field}`)}
-                value={said[field]}
-                onInput={(text) => {
-                  setSaid({ ...said, [field]: text });
-                  setAnswer(undefined);
-                }}
-                problems={problems}
-              />
-            );
-          })}
+          <IdentityFields
+            said={said}
+            onChange={(next) => {
+              setSaid(next);
+              setAnswer(undefined);
+            }}
+            labelOf={(field) => t(`doctor.find.${field}`)}
+            problems={problems}
+          />
           <div class="actions">
             <Button kind="secondary" isBusy={look.isRunning} onClick={() => void find()}>
               {t('doctor.find.action')}
             </Button>
           </div>
           {look.isRunning ? <Progress step={look.step} label={t('doctor.find.looking')} /> : null}
-          {look.error === undefined ? null : <Failure error={look.error} />}
+          <Failure error={look.error} />
           {answer === undefined ? null : <Answer answer={answer} name={name} onFound={onFound} />}
         </div>
       </Panel>

@@ -1,15 +1,7 @@
-import {
-  CopyCode,
-  Data,
-  Failure,
-  Heading,
-  Link,
-  Loading,
-  Page as Frame,
-  Summary,
-} from '../../design/index.ts';
+import { CopyCode, Data, Heading, Link, Page as Frame, Summary } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
+import { Ready } from '../parts/ready.tsx';
 
 const PROMISES = ['keys', 'stores', 'reads', 'code', 'habit'] as const;
 
@@ -26,39 +18,36 @@ export function Page() {
         </section>
       ))}
       <Heading>{t('public.about.facts')}</Heading>
-      {place.kind === 'loading' || agreed.kind === 'loading' ? <Loading /> : null}
-      {place.kind === 'failed' ? <Failure error={place.error} onRetry={place.reload} /> : null}
-      {agreed.kind === 'failed' ? <Failure error={agreed.error} onRetry={agreed.reload} /> : null}
-      {place.kind === 'ready' && agreed.kind === 'ready' ? (
-        <Summary
-          rows={[
-            { label: t('public.about.institution'), value: <Data>{place.value.name}</Data> },
-            {
-              label: t('public.about.members'),
-              value: <Data>{place.value.institutions.map(({ name }) => name).join(', ')}</Data>,
-            },
-            {
-              label: t('public.about.quorum'),
-              value: t('public.about.of', {
-                quorum: place.value.quorum,
-                total: place.value.institutions.length,
-              }),
-            },
-            {
-              label: t('public.about.proxies'),
-              value: t('public.about.of', {
-                quorum: agreed.value.grantThresholdMin,
-                total: place.value.institutions.length,
-              }),
-            },
-            { label: t('public.about.version'), value: <Data>{place.value.version}</Data> },
-            {
-              label: t('public.about.chain'),
-              value: <CopyCode code={place.value.chainId} label={t('public.about.chain')} />,
-            },
-          ]}
-        />
-      ) : null}
+      <Ready state={place}>
+        {({ name, institutions, quorum, version, chainId }) => (
+          <Ready state={agreed}>
+            {({ grantThresholdMin }) => (
+              <Summary
+                rows={[
+                  { label: t('public.about.institution'), value: <Data>{name}</Data> },
+                  {
+                    label: t('public.about.members'),
+                    value: <Data>{institutions.map((one) => one.name).join(', ')}</Data>,
+                  },
+                  {
+                    label: t('public.about.quorum'),
+                    value: t('public.about.of', { quorum, total: institutions.length }),
+                  },
+                  {
+                    label: t('public.about.proxies'),
+                    value: t('public.about.of', { quorum: grantThresholdMin, total: institutions.length }),
+                  },
+                  { label: t('public.about.version'), value: <Data>{version}</Data> },
+                  {
+                    label: t('public.about.chain'),
+                    value: <CopyCode code={chainId} label={t('public.about.chain')} />,
+                  },
+                ]}
+              />
+            )}
+          </Ready>
+        )}
+      </Ready>
       <p>
         <Link to="/network">{t('public.start.network')}</Link>
       </p>

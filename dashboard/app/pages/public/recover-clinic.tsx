@@ -6,8 +6,10 @@ import {
   DownloadButton,
   ErrorSummary,
   Failure,
+  Form,
   Heading,
   Loading,
+  Outcome,
   Page as Frame,
   Summary,
   TextField,
@@ -33,7 +35,13 @@ export function Page() {
           <li key={step}>{t(`public.recover.clinic.${step}`)}</li>
         ))}
       </ol>
-      {made === undefined ? <NumberForm linked={linked} onMade={setMade} /> : <Made made={made} />}
+      {made === undefined ? (
+        <NumberForm linked={linked} onMade={setMade} />
+      ) : (
+        <Outcome>
+          <Made made={made} />
+        </Outcome>
+      )}
     </Frame>
   );
 }
@@ -53,16 +61,14 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
   const [person, setPerson] = useState('');
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const request = useAction('account.request-recovery');
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const number = linked || numberIn(person);
     const isWrong = number === '';
     setProblems(isWrong ? [{ field: 'number', text: t('public.recover.number.wrong') }] : []);
     if (!isWrong) onMade(await request.run({ person: number }));
   };
   return (
-    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
-      <ErrorSummary problems={problems} />
+    <Form onSubmit={submit} problems={problems}>
       {linked === '' ? (
         <TextField
           name="number"
@@ -77,13 +83,13 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
         <p>{t('public.recover.clinic.linked')}</p>
       )}
       {request.isRunning ? <Loading /> : null}
-      {request.error === undefined ? null : <Failure error={request.error} />}
+      <Failure error={request.error} />
       <div class="actions">
         <Button type="submit" isBusy={request.isRunning}>
           {t('public.recover.clinic.action')}
         </Button>
       </div>
-    </form>
+    </Form>
   );
 }
 

@@ -1,11 +1,13 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
-  ErrorSummary,
   Failure,
+  Form,
   Loading,
   Notice,
+  Outcome,
   Page as Frame,
+  problemIf,
   TextField,
 } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
@@ -22,14 +24,16 @@ export function Page() {
   const [entry, setEntry] = useState<Entry>();
   if (entry?.kind === 'in') {
     return (
-      <Frame title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
-        <NewPassphrase name="" onDone={() => arrive(entry)} />
-        <p>
-          <Button kind="quiet" onClick={() => arrive(entry)}>
-            {t('public.recover.later')}
-          </Button>
-        </p>
-      </Frame>
+      <Outcome>
+        <Frame title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
+          <NewPassphrase name="" onDone={() => arrive(entry)} />
+          <p>
+            <Button kind="quiet" onClick={() => arrive(entry)}>
+              {t('public.recover.later')}
+            </Button>
+          </p>
+        </Frame>
+      </Outcome>
     );
   }
   return (
@@ -44,22 +48,18 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
   const [person, setPerson] = useState('');
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const unlock = useAction('account.unlock');
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault();
+  const submit = async (): Promise<void> => {
     const number = numberIn(person);
     const found = [
-      ...(code.trim() === '' ? [{ field: 'recovery-code', text: t('public.recover.code.missing') }] : []),
-      ...(person.trim() !== '' && number === ''
-        ? [{ field: 'number', text: t('public.recover.number.wrong') }]
-        : []),
+      ...problemIf(code.trim() === '', 'recovery-code', t('public.recover.code.missing')),
+      ...problemIf(person.trim() !== '' && number === '', 'number', t('public.recover.number.wrong')),
     ];
     setProblems(found);
     if (found.length > 0) return;
     onEntry(await unlock.run({ kind: 'recovery-code', code, person: number }));
   };
   return (
-    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
-      <ErrorSummary problems={problems} />
+    <Form onSubmit={submit} problems={problems}>
       <TextField
         name="recovery-code"
         label={t('public.recover.code.label')}
@@ -83,7 +83,7 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
         />
       )}
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
-      {unlock.error === undefined ? null : <Failure error={unlock.error} />}
+      <Failure error={unlock.error} />
       {entry === undefined || entry.kind === 'in' ? null : (
         <Notice tone="halt" title={t('public.recover.unknown')}>
           <p>{t(entry.kind === 'closed' ? 'public.recover.closed.text' : 'public.recover.unknown.text')}</p>
@@ -97,6 +97,6 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
           {t('design.cancel')}
         </Button>
       </div>
-    </form>
+    </Form>
   );
 }

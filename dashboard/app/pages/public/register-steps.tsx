@@ -1,7 +1,7 @@
 import { emptyProfile } from '#node/client';
 import type { Profile } from '#node/client';
-import { Data, DateField, RadiosField, TextArea, TextField } from '../../design/index.ts';
-import type { Problem, Step } from '../../design/index.ts';
+import { Data, DateField, problemIf, RadiosField, TextArea, TextField } from '../../design/index.ts';
+import type { Step } from '../../design/index.ts';
 import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { newAccountProblems, PassphraseFields } from './passphrase-fields.tsx';
@@ -40,8 +40,6 @@ export const stepsFor = (kind: Kind): Step<Application>[] =>
     ? [...patientSteps(), accountStep()]
     : [roleStep(), nameStep(), workStep(), contactStep(), accountStep()];
 
-const demand = (isMissing: boolean, field: string, text: string): Problem[] =>
-  isMissing ? [{ field, text }] : [];
 const given = (text: string) => (text === '' ? t('public.register.not-given') : <Data>{text}</Data>);
 
 const roleStep = (): Step<Application> => ({
@@ -61,7 +59,7 @@ const roleStep = (): Step<Application> => ({
       problems={problems}
     />
   ),
-  check: ({ role }) => demand(role === '', 'role', t('public.register.role.missing')),
+  check: ({ role }) => problemIf(role === '', 'role', t('public.register.role.missing')),
   answers: ({ role }) => [
     { label: t('public.register.role'), value: role === '' ? '' : t(`shell.role.${role}`) },
   ],
@@ -93,8 +91,8 @@ const nameStep = (): Step<Application> => ({
     </>
   ),
   check: (values) => [
-    ...demand(values.family.trim() === '', 'family', t('public.register.family.missing')),
-    ...demand(values.given.trim() === '', 'given', t('public.register.given.missing')),
+    ...problemIf(values.family.trim() === '', 'family', t('public.register.family.missing')),
+    ...problemIf(values.given.trim() === '', 'given', t('public.register.given.missing')),
   ],
   answers: (values) => [
     { label: t('public.register.family'), value: given(values.family) },
@@ -103,6 +101,9 @@ const nameStep = (): Step<Application> => ({
 });
 
 const today = (): string => new Date().toISOString().slice(0, 10);
+
+const isBirthDate = (day: string): boolean =>
+  /^\d{4}-\d{2}-\d{2}$/.test(day) && day >= '1880' && day <= today();
 
 const birthStep = (): Step<Application> => ({
   id: 'birth',
@@ -129,12 +130,13 @@ const birthStep = (): Step<Application> => ({
     </>
   ),
   check: ({ birthDate, sex }) => [
-    ...demand(
-      !/^\d{4}-\d{2}-\d{2}$/.test(birthDate) || birthDate > today() || birthDate < '1880',
+    ...problemIf(birthDate === '', 'birth-date', t('public.register.birth-date.missing')),
+    ...problemIf(
+      birthDate !== '' && !isBirthDate(birthDate),
       'birth-date',
-      t('public.register.birth-date.missing'),
+      t('public.register.birth-date.wrong'),
     ),
-    ...demand(sex === '', 'sex', t('public.register.sex.missing')),
+    ...problemIf(sex === '', 'sex', t('public.register.sex.missing')),
   ],
   answers: ({ birthDate, sex }) => [
     {
@@ -170,8 +172,8 @@ const workStep = (): Step<Application> => ({
     </>
   ),
   check: ({ speciality, number }) => [
-    ...demand(speciality.trim() === '', 'speciality', t('public.register.speciality.missing')),
-    ...demand(number.trim() === '', 'number', t('public.register.licence.missing')),
+    ...problemIf(speciality.trim() === '', 'speciality', t('public.register.speciality.missing')),
+    ...problemIf(number.trim() === '', 'number', t('public.register.licence.missing')),
   ],
   answers: ({ speciality, number }) => [
     { label: t('public.register.speciality'), value: given(speciality) },

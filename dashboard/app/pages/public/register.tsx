@@ -1,6 +1,15 @@
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { Data, Failure, Loading, Notice, Page as Frame, Progress, Steps } from '../../design/index.ts';
+import {
+  Data,
+  Failure,
+  Loading,
+  Notice,
+  Outcome,
+  Page as Frame,
+  Progress,
+  Steps,
+} from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -26,7 +35,7 @@ export function RegisterPage({ kind }: { kind: Kind }) {
   const beginning = useBeginning(kind);
   if (place.kind === 'failed') return <Failure error={place.error} onRetry={place.reload} />;
   if (place.kind === 'loading' || beginning === undefined) return <Loading />;
-  return <Form kind={kind} place={place.value} beginning={beginning} />;
+  return <Questions kind={kind} place={place.value} beginning={beginning} />;
 }
 
 /** Undefined while it is looked whether this tab has answers of before. */
@@ -43,7 +52,7 @@ function useBeginning(kind: Kind): Keeper.Beginning | undefined {
   return beginning;
 }
 
-function Form({ kind, place, beginning }: { kind: Kind; place: Place; beginning: Keeper.Beginning }) {
+function Questions({ kind, place, beginning }: { kind: Kind; place: Place; beginning: Keeper.Beginning }) {
   const register = useAction('account.register');
   const [done, setDone] = useState<ComponentChild>();
   const submit = async (values: Application): Promise<void> => {
@@ -66,35 +75,37 @@ function Form({ kind, place, beginning }: { kind: Kind; place: Place; beginning:
   };
   if (done !== undefined) return done;
   return (
-    <Frame title={t(`public.register.${kind}.title`)} lead={t(`public.register.${kind}.lead`)}>
-      <Steps
-        steps={stepsFor(kind)}
-        {...beginning}
-        onChange={(values) => void keeper(({ keepAnswers }) => keepAnswers(kind, values))}
-        submitLabel={t('public.register.action')}
-        isBusy={register.isRunning}
-        onSubmit={(values) => void submit(values)}
-        onCancel={() => {
-          drop();
-          navigate('/');
-        }}
-        beforeSubmit={() => (
-          <Notice>
-            <p>{t(`public.register.${kind}.who-sees`, { name: place.name })}</p>
-          </Notice>
-        )}
-        outcome={
-          <>
-            {register.isRunning ? (
-              <Progress step={register.step} label={t('public.register.working')} />
-            ) : null}
-            {register.error === undefined ? null : <Failure error={register.error} />}
-          </>
-        }
-      />
-      <p class="soft">
-        {t('public.register.at')} <Data>{place.name}</Data>
-      </p>
-    </Frame>
+    <Outcome>
+      <Frame title={t(`public.register.${kind}.title`)} lead={t(`public.register.${kind}.lead`)}>
+        <Steps
+          steps={stepsFor(kind)}
+          {...beginning}
+          onChange={(values) => void keeper(({ keepAnswers }) => keepAnswers(kind, values))}
+          submitLabel={t('public.register.action')}
+          isBusy={register.isRunning}
+          onSubmit={(values) => void submit(values)}
+          onCancel={() => {
+            drop();
+            navigate('/');
+          }}
+          beforeSubmit={() => (
+            <Notice>
+              <p>{t(`public.register.${kind}.who-sees`, { name: place.name })}</p>
+            </Notice>
+          )}
+          outcome={
+            <>
+              {register.isRunning ? (
+                <Progress step={register.step} label={t('public.register.working')} />
+              ) : null}
+              <Failure error={register.error} />
+            </>
+          }
+        />
+        <p class="soft">
+          {t('public.register.at')} <Data>{place.name}</Data>
+        </p>
+      </Frame>
+    </Outcome>
   );
 }

@@ -1,5 +1,5 @@
 import { Link, Notice, Page as Frame, Panel } from '../../design/index.ts';
-import { session } from '../../state/session.ts';
+import { homeOf, session } from '../../state/session.ts';
 import { t } from '../../words/translate.ts';
 import { arrive } from './arrival.ts';
 import { Doors } from './doors.tsx';
@@ -22,7 +22,7 @@ export function Page() {
       {now.kind === 'signed-in' ? (
         <Notice tone="good" title={t('public.start.inside', { name: now.person.name })}>
           <p>
-            <Link to={`/${now.person.role}`}>{t('public.start.go')}</Link>
+            <Link to={homeOf(now.person)}>{t('public.start.go')}</Link>
           </p>
         </Notice>
       ) : (

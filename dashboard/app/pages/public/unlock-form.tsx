@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, ErrorSummary, Failure, Loading, Notice, TextField } from '../../design/index.ts';
+import { Button, ErrorSummary, Failure, Loading, Notice, problemIf, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { call } from '../../worker/call.ts';
@@ -30,8 +30,8 @@ function useUnlock(name: string, onEntry: (entry: Entry) => void) {
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const found = [
-      ...(name.trim() === '' ? [{ field: 'account-name', text: t('public.sign-in.name.missing') }] : []),
-      ...(passphrase === '' ? [{ field: 'passphrase', text: t('public.sign-in.passphrase.missing') }] : []),
+      ...problemIf(name.trim() === '', 'account-name', t('public.sign-in.name.missing')),
+      ...problemIf(passphrase === '', 'passphrase', t('public.sign-in.passphrase.missing')),
     ];
     setProblems(found);
     passkey.forget();
@@ -74,7 +74,7 @@ export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel
         lengthMax={256}
       />
       {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
-      {error === undefined ? null : <Failure error={error} />}
+      <Failure error={error} />
       {entry === undefined ? null : <Closed entry={entry} />}
       {passkeyTrouble === undefined ? null : (
         <Notice tone="wait">

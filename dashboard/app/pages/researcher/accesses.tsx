@@ -1,8 +1,8 @@
 import { Data, Empty, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
+import { participantText } from './participant.ts';
 
 /** What the patients see of this researcher. */
 export function Page() {
@@ -40,7 +40,7 @@ export function Page() {
                   {
                     id: 'patient',
                     label: t('researcher.shared.patient'),
-                    cell: ({ patient }) => <PersonName id={patient} name="" />,
+                    cell: ({ patient }) => participantText(patient),
                   },
                   {
                     id: 'study',

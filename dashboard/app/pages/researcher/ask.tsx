@@ -1,85 +1,87 @@
 import { useState } from 'preact/hooks';
 import {
-  CommitLine,
   Data,
-  Failure,
-  Link,
-  Notice,
+  Outcome,
   Page as Frame,
+  problemIf,
   RadiosField,
   Steps,
   TextArea,
   TextField,
 } from '../../design/index.ts';
-import type { Problem, Step } from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import type { Step } from '../../design/index.ts';
 import { t } from '../../words/translate.ts';
 import { useCall } from '../../state/use-call.ts';
-import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
+import { SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
 import { PersonName, shortId } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
+import { query } from '../../router/location.ts';
+import type { InputOf } from '../../worker/calls.ts';
+import { CARDS_MAX, cardsIn } from './cards.ts';
+import { Sending } from './sending.tsx';
 
 interface Ask {
   protocol: string;
   title: string;
-  patient: string;
-  /** Their doctor; undefined for the patient. */
+  /** As scanned or pasted, one a line. */
+  cards: string;
+  /** The doctor of one patient; undefined for the patients themselves. */
   doctor: { id: string; name: string } | undefined;
   message: string;
 }
 
-const EMPTY: Ask = { protocol: '', title: '', patient: '', doctor: undefined, message: '' };
+type Study = Pick<Ask, 'protocol' | 'title'>;
+
+const EMPTY: Ask = { protocol: '', title: '', cards: '', doctor: undefined, message: '' };
+const LINES_NAMED_MAX = 10;
 /** As `isProtocol` of the records' room: letters, digits and `-./`, at least one digit. */
 const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
 
-/** Asks a patient, or the doctor in charge, to share for a study. */
+/** Asks patients, or the doctor in charge of one, to share for a study. */
 export function Page() {
-  const ask = useAction('researcher.ask');
-  const [height, setHeight] = useState<number>();
+  const studies = useCall('researcher.studies', undefined);
+  const [requests, setRequests] = useState<InputOf<'researcher.ask'>[]>();
+  const send = ({ protocol, title, cards, doctor, message }: Ask): void => {
+    const same = { protocol: protocol.trim(), title: title.trim(), to: doctor?.id ?? '', message };
+    setRequests(cardsIn(cards).patients.map((patient) => ({ ...same, patient })));
+  };
   return (
     <Frame title={t('researcher.ask.title')} lead={t('researcher.ask.lead')}>
-      {height === undefined ? (
-        <Steps
-          steps={[studyStep(), whoStep(), whyStep()]}
-          initial={EMPTY}
-          submitLabel={t('researcher.ask.submit')}
-          isBusy={ask.isRunning}
-          beforeSubmit={() => <p class="soft">{t('researcher.ask.reveals')}</p>}
-          outcome={ask.error === undefined ? null : <Failure error={ask.error} />}
-          onSubmit={({ protocol, title, patient, doctor, message }) =>
-            void ask
-              .run({
-                protocol: protocol.trim(),
-                title: title.trim(),
-                patient: numberIn(patient),
-                to: doctor?.id ?? '',
-                message,
-              })
-              .then((done) => setHeight(done?.height))
-          }
-        />
+      {requests === undefined ? (
+        <Ready state={studies} what={t('researcher.reading')}>
+          {(all) => {
+            const known = all.filter(({ protocol }) => protocol !== '');
+            const linked = known.find(
+              ({ protocol }) => protocol === new URLSearchParams(query.value).get('study'),
+            );
+            return (
+              <Steps
+                steps={[studyStep(known), whoStep(), whyStep()]}
+                initial={{ ...EMPTY, protocol: linked?.protocol ?? '', title: linked?.title ?? '' }}
+                submitLabel={t('researcher.ask.submit')}
+                beforeSubmit={() => <p class="soft">{t('researcher.ask.reveals')}</p>}
+                onSubmit={send}
+              />
+            );
+          }}
+        </Ready>
       ) : (
-        <Notice tone="good" title={t('researcher.ask.done')}>
-          <p>{t('researcher.ask.done.text')}</p>
-          <CommitLine height={height} />
-          <p>
-            <Link to="/researcher/requests">{t('researcher.requests.title')}</Link>
-          </p>
-        </Notice>
+        <Outcome>
+          <Sending requests={requests} onMore={() => setRequests(undefined)} />
+        </Outcome>
       )}
     </Frame>
   );
 }
 
-const problem = (isWrong: boolean, field: keyof Ask, text: string): Problem[] =>
-  isWrong ? [{ field, text }] : [];
 const said = (text: string) => (text.trim() === '' ? t('design.unknown') : <Data>{text.trim()}</Data>);
 
-const studyStep = (): Step<Ask> => ({
+const studyStep = (known: readonly Study[]): Step<Ask> => ({
   id: 'study',
   title: t('researcher.ask.study'),
   fields: ({ protocol, title }, set, problems) => (
     <>
+      <KnownStudy known={known} study={{ protocol, title }} onChoose={set} />
       <TextField
         name="protocol"
         label={t('researcher.study.protocol')}
@@ -101,8 +103,8 @@ const studyStep = (): Step<Ask> => ({
     </>
   ),
   check: ({ protocol, title }) => [
-    ...problem(!PROTOCOL.test(protocol.trim()), 'protocol', t('researcher.ask.protocol.wrong')),
-    ...problem(title.trim() === '', 'title', t('researcher.ask.title.missing')),
+    ...problemIf(!PROTOCOL.test(protocol.trim()), 'protocol', t('researcher.ask.protocol.wrong')),
+    ...problemIf(title.trim() === '', 'title', t('researcher.ask.title.missing')),
   ],
   answers: ({ protocol, title }) => [
     { label: t('researcher.study.protocol'), value: said(protocol) },
@@ -110,37 +112,79 @@ const studyStep = (): Step<Ask> => ({
   ],
 });
 
+/** A study that has participants is chosen by its name. */
+function KnownStudy(props: { known: readonly Study[]; study: Study; onChoose: (study: Study) => void }) {
+  const { known, study } = props;
+  if (known.length === 0) return null;
+  const at = known.findIndex(({ protocol, title }) => protocol === study.protocol && title === study.title);
+  return (
+    <RadiosField
+      name="known"
+      label={t('researcher.study.title')}
+      value={String(at)}
+      onChange={(chosen) => {
+        const { protocol, title } = known[Number(chosen)] ?? EMPTY;
+        props.onChoose({ protocol, title });
+      }}
+      choices={[
+        ...known.map(({ protocol, title }, i) => ({ value: String(i), label: title || protocol })),
+        { value: '-1', label: t('researcher.ask.study.other') },
+      ]}
+    />
+  );
+}
+
 const whoStep = (): Step<Ask> => ({
   id: 'who',
   title: t('researcher.ask.who'),
-  fields: ({ patient, doctor }, set, problems) => (
-    <>
-      <TextField
-        name="patient"
-        label={t('researcher.ask.patient')}
-        hint={t('researcher.ask.patient.hint')}
-        value={patient}
-        onInput={(next) => set({ patient: next, doctor: undefined })}
-        problems={problems}
-        lengthMax={SCANNED_LENGTH_MAX}
-      />
-      {numberIn(patient) === '' ? null : (
-        <Whom patient={numberIn(patient)} doctor={doctor} onChange={(next) => set({ doctor: next })} />
-      )}
-    </>
-  ),
-  check: ({ patient }) => problem(numberIn(patient) === '', 'patient', t('researcher.ask.number.wrong')),
-  answers: ({ patient, doctor }) => [
-    { label: t('researcher.shared.patient'), value: <PersonName id={numberIn(patient)} name="" /> },
+  fields: ({ cards, doctor }, set, problems) => {
+    const { patients } = cardsIn(cards);
+    return (
+      <>
+        <TextArea
+          name="cards"
+          label={t('researcher.ask.cards')}
+          hint={t('researcher.ask.cards.hint')}
+          rows={6}
+          value={cards}
+          onInput={(next) => set({ cards: next, doctor: undefined })}
+          problems={problems}
+          lengthMax={CARDS_MAX * SCANNED_LENGTH_MAX}
+        />
+        <p role="status">{t('researcher.study.patients.text', { count: patients.length })}</p>
+        {patients.length === 1 ? (
+          <Whom patient={patients[0] ?? ''} doctor={doctor} onChange={(next) => set({ doctor: next })} />
+        ) : null}
+      </>
+    );
+  },
+  check: ({ cards }) => {
+    const { patients, wrongLines } = cardsIn(cards);
+    const lines = wrongLines.slice(0, LINES_NAMED_MAX).join(t('design.comma'));
+    return [
+      ...problemIf(cards.trim() === '', 'cards', t('researcher.ask.cards.missing')),
+      ...problemIf(lines !== '', 'cards', t('researcher.ask.cards.wrong', { lines })),
+      ...problemIf(
+        patients.length > CARDS_MAX,
+        'cards',
+        t('researcher.ask.cards.many', { count: CARDS_MAX }),
+      ),
+    ].slice(0, 1);
+  },
+  answers: ({ cards, doctor }) => [
+    {
+      label: t('researcher.ask.cards'),
+      value: t('researcher.study.patients.text', { count: cardsIn(cards).patients.length }),
+    },
     {
       label: t('researcher.ask.whom'),
-      value: doctor === undefined ? t('researcher.ask.whom.patient') : <PersonName {...doctor} />,
+      value: doctor === undefined ? t('researcher.ask.whom.each') : <PersonName {...doctor} />,
     },
   ],
 });
 
 /** The patient, or one of her doctors by name. */
-function Whom(props: Pick<Ask, 'patient' | 'doctor'> & { onChange: (doctor: Ask['doctor']) => void }) {
+function Whom(props: { patient: string; doctor: Ask['doctor']; onChange: (doctor: Ask['doctor']) => void }) {
   const { patient, doctor, onChange } = props;
   const state = useCall('doctor.who-to-ask', { patient });
   return (
@@ -178,6 +222,6 @@ const whyStep = (): Step<Ask> => ({
       lengthMax={2000}
     />
   ),
-  check: ({ message }) => problem(message.trim() === '', 'message', t('researcher.ask.message.missing')),
+  check: ({ message }) => problemIf(message.trim() === '', 'message', t('researcher.ask.message.missing')),
   answers: ({ message }) => [{ label: t('researcher.ask.message'), value: said(message) }],
 });

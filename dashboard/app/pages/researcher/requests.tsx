@@ -3,6 +3,7 @@ import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
 import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
+import { participantText } from './participant.ts';
 
 const TONES = { open: 'wait', granted: 'good', refused: 'halt' } as const;
 type Known = keyof typeof TONES;
@@ -19,7 +20,7 @@ export function Page() {
       lead={t('researcher.requests.lead')}
       actions={
         <Link kind="primary" to="/researcher/ask">
-          {t('researcher.ask.menu')}
+          {t('researcher.ask.title')}
         </Link>
       }
     >
@@ -40,7 +41,7 @@ export function Page() {
                   id: 'patient',
                   label: t('researcher.shared.patient'),
                   isHead: true,
-                  cell: ({ patient }) => <PersonName id={patient} name="" />,
+                  cell: ({ patient }) => participantText(patient),
                 },
                 {
                   id: 'to',

@@ -4,25 +4,13 @@ import type { Route } from '../../router/routes.ts';
 const page = pagesOf('researcher');
 
 export const researcherRoutes: Route[] = [
-  page('', 'researcher.studies.title', () => import('./studies.tsx'), 10, 'researcher.studies.menu'),
+  page('', 'researcher.studies.title', () => import('./studies.tsx'), 10),
   pagesOf('researcher', ['clinical'])(
     '/studies/:protocol',
     'researcher.study.title',
     () => import('./study.tsx'),
   ),
-  page('/ask', 'researcher.ask.title', () => import('./ask.tsx'), 20, 'researcher.ask.menu'),
-  page(
-    '/requests',
-    'researcher.requests.title',
-    () => import('./requests.tsx'),
-    30,
-    'researcher.requests.menu',
-  ),
-  page(
-    '/accesses',
-    'researcher.accesses.title',
-    () => import('./accesses.tsx'),
-    40,
-    'researcher.accesses.menu',
-  ),
+  pagesOf('researcher', ['errors'])('/ask', 'researcher.ask.title', () => import('./ask.tsx'), 20),
+  page('/requests', 'researcher.requests.title', () => import('./requests.tsx'), 30),
+  page('/accesses', 'researcher.accesses.title', () => import('./accesses.tsx'), 40),
 ];

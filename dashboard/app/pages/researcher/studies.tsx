@@ -16,7 +16,7 @@ export function Page() {
       lead={t('researcher.studies.lead')}
       actions={
         <Link kind="primary" to="/researcher/ask">
-          {t('researcher.ask.menu')}
+          {t('researcher.ask.title')}
         </Link>
       }
     >

@@ -4,6 +4,7 @@ import {
   DownloadButton,
   Failure,
   Notice,
+  Outcome,
   Panel,
   Progress,
   RadiosField,
@@ -61,8 +62,12 @@ export function StudyExport({ protocol, live }: { protocol: string; live: readon
         </>
       )}
       {run.isRunning ? <Progress step={run.step} label={t('researcher.export.running')} /> : null}
-      {run.error === undefined ? null : <Failure error={run.error} onRetry={start} />}
-      {made === undefined ? null : <Made made={made} />}
+      <Failure error={run.error} onRetry={start} />
+      {made === undefined ? null : (
+        <Outcome>
+          <Made made={made} />
+        </Outcome>
+      )}
     </Panel>
   );
 }

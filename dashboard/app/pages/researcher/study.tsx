@@ -4,11 +4,11 @@ import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { categoryText, monthsText } from './condition.ts';
 import { StudyExport } from './study-export.tsx';
 import { purposeText } from './studies.tsx';
+import { participantText } from './participant.ts';
 
 type Study = OutputOf<'researcher.studies'>[number];
 type Shared = Study['shared'][number];
@@ -24,19 +24,28 @@ const TONES = {
 export function Page({ parameters }: PageProps) {
   const protocol = parameters['protocol'] ?? '';
   const studies = useCall('researcher.studies', undefined);
+  const study = studies.kind === 'ready' ? studies.value.find((one) => one.protocol === protocol) : undefined;
   return (
-    <Frame isWide title={t('researcher.study.title')} lead={t('researcher.study.lead')}>
+    <Frame
+      isWide
+      title={study?.title || t('researcher.study.title')}
+      lead={t('researcher.study.lead')}
+      actions={
+        <Link kind="secondary" to={`/researcher/ask?study=${encodeURIComponent(protocol)}`}>
+          {t('researcher.study.more')}
+        </Link>
+      }
+    >
       <Ready state={studies} what={t('researcher.reading')}>
-        {(all) => {
-          const study = all.find((one) => one.protocol === protocol);
-          return study === undefined ? (
+        {() =>
+          study === undefined ? (
             <Empty title={t('researcher.study.none')}>
               <p>{t('researcher.study.none.text')}</p>
             </Empty>
           ) : (
             <Whole study={study} />
-          );
-        }}
+          )
+        }
       </Ready>
       <p>
         <Link to="/researcher">{t('researcher.study.back')}</Link>
@@ -46,16 +55,12 @@ export function Page({ parameters }: PageProps) {
 }
 
 function Whole({ study }: { study: Study }) {
-  const { protocol, title, code, shared } = study;
+  const { protocol, code, shared } = study;
   const live = shared.filter(({ state }) => state === 'live');
   return (
     <>
       <Summary
         rows={[
-          {
-            label: t('researcher.study.name'),
-            value: title === '' ? t('design.unknown') : <Data>{title}</Data>,
-          },
           { label: t('researcher.study.protocol'), value: <Data isCode>{protocol}</Data> },
           { label: t('researcher.study.purpose'), value: purposeText(code) },
         ]}
@@ -80,7 +85,7 @@ const columns = (): Column<Shared>[] => [
     id: 'patient',
     label: t('researcher.shared.patient'),
     isHead: true,
-    cell: ({ patient }) => <PersonName id={patient} name="" />,
+    cell: ({ patient }) => participantText(patient),
   },
   {
     id: 'what',

@@ -2,11 +2,12 @@ import { toHex } from '#crypto';
 import { approvalsNeeded, readRecovery, stateKeys } from '#consensus/ledger';
 import type { WorkerContext } from '../context.ts';
 import { everyInstitution } from '../institutions.ts';
+import type { PersonView } from '../messages.ts';
 
 /** Where an application stands. */
 export interface Application {
   state: string;
-  role: string;
+  role: PersonView['role'];
   home: string;
   registeredHeight: number;
   approvals: number;
@@ -18,11 +19,10 @@ export interface Application {
 export async function application({ signedIn, signal }: WorkerContext): Promise<Application> {
   const { client, person } = signedIn();
   const self = await client.people.myself({ signal });
-  const role = self?.role ?? person.role;
   const home = everyInstitution(client).find(({ id }) => toHex(id) === toHex(self?.home ?? id));
   return {
     state: self?.status ?? 'unknown',
-    role,
+    role: person.role,
     home: home?.name ?? '',
     registeredHeight: self?.registeredHeight ?? 0,
     approvals: self?.approvals.length ?? 0,

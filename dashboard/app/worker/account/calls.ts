@@ -1,34 +1,18 @@
 import { API_PREFIX, LABEL_LENGTH_MAX } from '#node/client';
-import type { SessionLine, WrapLine } from '#node/client';
 import type { WorkerContext } from '../context.ts';
-import type { SessionView } from '../messages.ts';
-import type { Application } from './application.ts';
-import type { Entry, UnlockInput } from './entry.ts';
+import type { UnlockInput } from './entry.ts';
 import { statusOf } from './node-status.ts';
-import type { Proven } from './proof.ts';
-import type { NewKeys } from './recovery.ts';
-import type { Registration, RegistrationInput } from './registration.ts';
+import type { RegistrationInput } from './registration.ts';
 
 /** Fetched by who signs in: the proofs of the ledger, the curves, ML-KEM. */
 const entry = () => import('./entry.ts');
 
-/** The network as the node describes it, for forms and the page about the node. */
-export interface PlaceView {
-  node: string;
-  name: string;
-  network: string;
-  version: string;
-  chainId: string;
-  isDevnet: boolean;
-  quorum: number;
-  institutions: { id: string; name: string }[];
-}
-
 export const accountCalls = {
   /** Who is signed in. */
-  'account.session': async ({ account }: WorkerContext, _input: void): Promise<SessionView> => account.view,
+  'account.session': async ({ account }: WorkerContext) => account.view,
 
-  'account.place': async ({ signal }: WorkerContext, _input: void): Promise<PlaceView> => {
+  /** The network as the node describes it, for forms and the page about the node. */
+  'account.place': async ({ signal }: WorkerContext) => {
     const status = await statusOf(signal);
     return {
       node: status.node,
@@ -44,52 +28,48 @@ export const accountCalls = {
   },
 
   /** What the institutions agreed on for good, from the genesis. */
-  'account.agreed': async (
-    { signal }: WorkerContext,
-    _input: void,
-  ): Promise<{ grantThresholdMin: number }> => {
+  'account.agreed': async ({ signal }: WorkerContext) => {
     const { genesis } = await (await import('./place.ts')).placeOf(signal);
     return { grantThresholdMin: genesis.parameters.grantThresholdMin };
   },
 
   /** What a passkey's PRF is asked with. */
-  'account.passkey-salt': async ({ signal }: WorkerContext, _input: void): Promise<Uint8Array> =>
+  'account.passkey-salt': async ({ signal }: WorkerContext) =>
     (await import('./passkey-salt.ts')).saltOf(signal),
 
   /** Somebody begins to type a passphrase: what opening the account needs is fetched meanwhile. */
-  'account.prepare': async (_context: WorkerContext, _input: void): Promise<void> => {
+  'account.prepare': async (): Promise<void> => {
     await entry();
   },
 
   /** Signs in with one way into an account. @throws CryptoError `open-failed` */
-  'account.unlock': async (context: WorkerContext, input: UnlockInput): Promise<Entry> => {
+  'account.unlock': async (context: WorkerContext, input: UnlockInput) => {
     const { enter, keysOf } = await entry();
     return enter(context, await keysOf(context, input), input.kind === 'passphrase' ? input.name.trim() : '');
   },
 
   /** The account, wrapped for the next page of this browser: opens nothing without the node, and the running session. */
-  'account.keep': async (context: WorkerContext, _input: void): Promise<string> =>
-    (await import('./kept-account.ts')).keep(context),
+  'account.keep': async (context: WorkerContext) => (await import('./kept-account.ts')).keep(context),
 
   /** Goes on with what another page of this browser kept. */
-  'account.come-back': async (context: WorkerContext, { box }: { box: string }): Promise<Entry> =>
+  'account.come-back': async (context: WorkerContext, { box }: { box: string }) =>
     (await import('./kept-account.ts')).comeBack(context, box),
 
-  'account.register': async (context: WorkerContext, input: RegistrationInput): Promise<Registration> =>
+  'account.register': async (context: WorkerContext, input: RegistrationInput) =>
     (await import('./registration.ts')).register(context, input),
 
   /** Where one's own application stands, read from the proven state. */
-  'account.application': async (context: WorkerContext, _input: void): Promise<Application> =>
+  'account.application': async (context: WorkerContext) =>
     (await import('./application.ts')).application(context),
 
   /** Takes up what the ledger says of the account now: an application that was approved opens everything. */
-  'account.refresh': async (context: WorkerContext, _input: void): Promise<Entry> => {
+  'account.refresh': async (context: WorkerContext) => {
     const { client, person } = context.signedIn();
     return (await entry()).enter(context, client.keys, person.name);
   },
 
   /** Wipes the keys from the worker at once; the session at the node ends by itself. */
-  'account.lock': async ({ account }: WorkerContext, _input: void): Promise<void> => account.lock(),
+  'account.lock': async ({ account }: WorkerContext): Promise<void> => account.lock(),
 
   /** The node says that the session is over: by an administrator, from another device, or by time. */
   'account.ended': async (
@@ -98,27 +78,23 @@ export const accountCalls = {
   ): Promise<void> => account.lock(reason),
 
   /** Ends the session at the node and forgets the keys even when the node does not answer. */
-  'account.sign-out': async ({ account, signal }: WorkerContext, _input: void): Promise<void> => {
+  'account.sign-out': async ({ account, signal }: WorkerContext): Promise<void> => {
     account.leave();
     // The browser holds it, also when a lock has wiped the keys.
     await fetch(`${API_PREFIX}/session`, { method: 'DELETE', redirect: 'error', keepalive: true, signal });
   },
 
-  'account.wraps': async ({ signedIn, signal }: WorkerContext, _input: void): Promise<WrapLine[]> =>
-    signedIn().client.account.wraps({ signal }),
+  'account.wraps': async ({ signedIn, signal }: WorkerContext) => signedIn().client.account.wraps({ signal }),
 
   'account.add-passkey': async (
     { signedIn, signal }: WorkerContext,
     { prf, label }: { prf: Uint8Array; label: string },
-  ): Promise<true> => {
+  ) => {
     await signedIn().client.account.addPasskey({ prf, label: label.slice(0, LABEL_LENGTH_MAX) }, { signal });
     return true;
   },
 
-  'account.remove-wrap': async (
-    { signedIn, signal }: WorkerContext,
-    { lookup }: { lookup: string },
-  ): Promise<true> => {
+  'account.remove-wrap': async ({ signedIn, signal }: WorkerContext, { lookup }: { lookup: string }) => {
     await signedIn().client.account.removeWrap(lookup, { signal });
     return true;
   },
@@ -130,15 +106,12 @@ export const accountCalls = {
   'account.change-passphrase': async (
     { signedIn, signal }: WorkerContext,
     input: { name: string; passphrase: string },
-  ): Promise<true> => {
+  ) => {
     await signedIn().client.account.changePassphrase(input, { signal });
     return true;
   },
 
-  'account.recovery-code': async (
-    { signedIn, signal }: WorkerContext,
-    _input: void,
-  ): Promise<{ code: string; person: string }> => {
+  'account.recovery-code': async ({ signedIn, signal }: WorkerContext) => {
     const { client, person } = signedIn();
     await client.account.addRecoveryCode({ signal });
     return { code: client.account.recoveryCode(), person: person.id };
@@ -151,41 +124,33 @@ export const accountCalls = {
     return context.account.isSelf(await keysOf(context, { kind: 'recovery-code', code }));
   },
 
-  'account.sessions': async ({ signedIn, signal }: WorkerContext, _input: void): Promise<SessionLine[]> =>
+  'account.sessions': async ({ signedIn, signal }: WorkerContext) =>
     signedIn().client.account.sessions({ signal }),
 
-  'account.end-session': async (
-    { signedIn, signal }: WorkerContext,
-    { id }: { id: string },
-  ): Promise<true> => {
+  'account.end-session': async ({ signedIn, signal }: WorkerContext, { id }: { id: string }) => {
     await signedIn().client.account.endSession(id, { signal });
     return true;
   },
 
-  'account.end-other-sessions': async ({ signedIn, signal }: WorkerContext, _input: void): Promise<true> => {
+  'account.end-other-sessions': async ({ signedIn, signal }: WorkerContext) => {
     await signedIn().client.account.endOtherSessions({ signal });
     return true;
   },
 
   /** A recovery of one's own account that runs; null when none does. */
-  'account.recovery-now': async (
-    context: WorkerContext,
-    _input: void,
-  ): Promise<{ finishFromMs: number } | null> => (await import('./application.ts')).recoveryNow(context),
+  'account.recovery-now': async (context: WorkerContext) =>
+    (await import('./application.ts')).recoveryNow(context),
 
   /** Stops the recovery of one's own account. */
-  'account.stop-recovery': async (
-    { signedIn, signal }: WorkerContext,
-    _input: void,
-  ): Promise<{ height: number }> => {
+  'account.stop-recovery': async ({ signedIn, signal }: WorkerContext) => {
     const { client } = signedIn();
     const { height } = await client.recoveries.veto(client.keys.id, { signal });
     return { height };
   },
 
-  'account.request-recovery': async (context: WorkerContext, input: { person: string }): Promise<NewKeys> =>
+  'account.request-recovery': async (context: WorkerContext, input: { person: string }) =>
     (await import('./recovery.ts')).requestRecovery(context, input),
 
-  'account.verify-proof': async (context: WorkerContext, input: { file: File }): Promise<Proven> =>
+  'account.verify-proof': async (context: WorkerContext, input: { file: File }) =>
     (await import('./proof.ts')).verifyProof(context, input),
 };

@@ -4,7 +4,8 @@ import type { PersonRole, TransactionKind } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#node/client';
 import type { CallOptions, PhrClient, Profile } from '#node/client';
 import type { WorkerContext } from '../context.ts';
-import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
+import { idOf, institutionName, profileOf, whoAre } from '../directory.ts';
+import type { Who } from '../directory.ts';
 import { everyInstitution } from '../institutions.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { applicantLine, appliedAtMs, peopleAt, personLine } from './lines.ts';
@@ -20,10 +21,8 @@ export interface Decided {
 }
 
 export interface CareLine {
-  patient: string;
-  patientName: string;
-  doctor: string;
-  doctorName: string;
+  patient: Who;
+  doctor: Who;
   state: string;
   /** 0 when it is out of reach. */
   createdMs: number;
@@ -36,8 +35,7 @@ export interface PastDecision {
   height: number;
   timeMs: number;
   transaction: string;
-  sender: string;
-  byName: string;
+  by: Who;
 }
 
 export interface PersonDetail extends Applicant {
@@ -109,18 +107,20 @@ export async function person(context: WorkerContext, { id: text }: { id: string 
   ]);
   const recovery = await client.recoveries.find(id, options);
   const senders = entries.map(({ sender }) => toHex(sender));
-  const names = await namesOf(client, senders, options);
+  const who = await whoAre(client, senders, options);
   return {
     ...(await applicantLine(client, { ...found, timeMs }, options)),
     isSelf: equalBytes(id, client.keys.id),
     isOurs: equalBytes(found.home, home.id),
     care: await careOf(client, id, found.role, options),
     devices: found.role === 'patient' ? (await client.care.devices(id, options)).length : 0,
-    history: entries.map(({ kind, height, timeMs: atMs, transaction }, i) => {
-      const sender = senders[i] ?? '';
-      const byName = names.get(sender) ?? '';
-      return { kind, height, timeMs: atMs, transaction: toHex(transaction), sender, byName };
-    }),
+    history: entries.map(({ kind, height, timeMs: atMs, transaction, sender }) => ({
+      kind,
+      height,
+      timeMs: atMs,
+      transaction: toHex(transaction),
+      by: who(toHex(sender)),
+    })),
     recovery:
       recovery === undefined
         ? null
@@ -146,7 +146,7 @@ async function careOf(
       : role === 'doctor'
         ? await client.care.patients(id, options)
         : [];
-  const names = await namesOf(
+  const who = await whoAre(
     client,
     assignments.flatMap(({ patient, doctor }) => [toHex(patient), toHex(doctor)]),
     options,
@@ -155,10 +155,8 @@ async function careOf(
   const timeOf = await timesAt(client, heights, options);
   const newest = assignments.toSorted((a, b) => b.changedHeight - a.changedHeight);
   return newest.map(({ patient, doctor, status, createdHeight, changedHeight }) => ({
-    patient: toHex(patient),
-    patientName: names.get(toHex(patient)) ?? '',
-    doctor: toHex(doctor),
-    doctorName: names.get(toHex(doctor)) ?? '',
+    patient: who(toHex(patient)),
+    doctor: who(toHex(doctor)),
     state: status,
     createdMs: timeOf(createdHeight),
     changedMs: timeOf(changedHeight),

@@ -4,7 +4,8 @@ import { readRecovery as readRecoveryEntry, stateKeys } from '#consensus/ledger'
 import { ClientError } from '#node/client';
 import * as z from 'zod/mini';
 import type { WorkerContext } from '../context.ts';
-import { idOf, namesOf } from '../directory.ts';
+import { idOf, whoAre } from '../directory.ts';
+import type { Who } from '../directory.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { concernedAt } from './lines.ts';
 import { homeOf } from './people.ts';
@@ -21,8 +22,7 @@ const requestSchema = z.strictObject({
 
 /** The file that somebody made who lost her keys. */
 export interface RecoveryFile {
-  person: string;
-  name: string;
+  person: Who;
   /** To be compared with what the person shows at the desk. */
   fingerprint: string;
 }
@@ -58,8 +58,8 @@ export async function readRecovery(
   const { client } = signedIn();
   const { person, keys } = readFile(text);
   const id = toHex(person);
-  const names = await namesOf(client, [id], { signal });
-  return { person: id, name: names.get(id) ?? '', fingerprint: fingerprintOf(personIdOf(keys)) };
+  const who = await whoAre(client, [id], { signal });
+  return { person: who(id), fingerprint: fingerprintOf(personIdOf(keys)) };
 }
 
 /** A recovery that runs at the reader's institution. */
@@ -82,14 +82,13 @@ export async function recoveries(context: WorkerContext): Promise<RecoveryLine[]
     const recovery = readRecoveryEntry(proven.get, id);
     return recovery?.status === 'open' ? [recovery] : [];
   });
-  const names = await namesOf(
+  const who = await whoAre(
     client,
     open.map(({ person }) => toHex(person)),
     options,
   );
   return open.map(({ person, keys, finishFromMs, startedBy }) => ({
-    person: toHex(person),
-    name: names.get(toHex(person)) ?? '',
+    person: who(toHex(person)),
     fingerprint: fingerprintOf(personIdOf(keys)),
     finishFromMs,
     isStartedByMe: equalBytes(startedBy, client.keys.id),

@@ -2,6 +2,7 @@ import type { CallOptions, PhrClient } from '#node/client';
 import { proofAt } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
 import { linesOf } from './events.ts';
+import type { Who } from '../directory.ts';
 
 /** Events that are looked through: their blocks are fetched and checked. */
 const LOOKED_AT = 1_000;
@@ -13,9 +14,7 @@ const PATIENTS_FEW = 5;
 const [NIGHT_BEGINS, NIGHT_ENDS] = [22, 6];
 
 export interface Activity {
-  person: string;
-  name: string;
-  home: string;
+  person: Who;
   patients: number;
   records: number;
   /** Acts at night, by the clock of this browser. */
@@ -45,12 +44,10 @@ export async function activity(client: PhrClient, options: CallOptions): Promise
     entries.filter(({ kind }) => SEEING.test(kind)),
     options,
   );
-  const others = lines.filter(({ sender, patient }) => sender !== patient);
-  const people = [...Map.groupBy(others, ({ sender }) => sender)].map(([person, acts]) => ({
-    person,
-    name: acts[0]?.senderName ?? '',
-    home: acts[0]?.senderHome ?? '',
-    patients: new Set(acts.map(({ patient }) => patient)).size,
+  const others = lines.filter(({ sender, patient }) => sender.id !== patient?.id);
+  const people = [...Map.groupBy(others, ({ sender }) => sender.id)].map(([id, acts]) => ({
+    person: acts[0]?.sender ?? { id, name: '', role: '', home: '' },
+    patients: new Set(acts.map(({ patient }) => patient?.id)).size,
     records: acts.reduce((sum, { records }) => sum + records, 0),
     atNight: acts.filter(({ timeMs }) => isAtNight(timeMs)).length,
     emergencies: acts.filter(({ kind }) => kind === 'emergency.request').length,

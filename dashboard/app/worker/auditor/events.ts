@@ -1,11 +1,13 @@
 import { fromHex, toHex } from '#crypto';
-import { readPerson, stateKeys } from '#consensus/ledger';
+import { readPerson } from '#consensus/ledger';
 import type { LedgerLine, ReplayedEvent } from '#node/client';
 import type { CallOptions, PhrClient } from '#node/client';
 import { everyInstitution, institutionsOf } from '../institutions.ts';
-import { institutionName, namesOf } from '../directory.ts';
+import { namesOf, whoAre } from '../directory.ts';
+import type { Who } from '../directory.ts';
 import { proofAt } from '../record/proof.ts';
 import { replayOf } from './replay.ts';
+import { isNamed } from '../../words/name-match.ts';
 
 /** Kinds that belong together, in the order of the filter. */
 export const EVENT_GROUPS = {
@@ -33,15 +35,10 @@ export interface EventLine {
   height: number;
   timeMs: number;
   kind: string;
-  group: EventGroup;
   transaction: string;
-  sender: string;
-  senderName: string;
-  senderRole: string;
-  senderHome: string;
-  patient: string | null;
-  subject: string | null;
-  subjectName: string;
+  sender: Who;
+  patient: Who | null;
+  subject: Who | null;
   grant: string | null;
   emergency: string | null;
   records: number;
@@ -59,7 +56,7 @@ export interface EventPage {
   validators: number;
 }
 
-export const groupOf = (kind: string): EventGroup =>
+const groupOf = (kind: string): EventGroup =>
   (Object.keys(EVENT_GROUPS) as EventGroup[]).find((group) => EVENT_GROUPS[group].test(kind)) ?? 'people';
 
 const isOpen = ({ groups, concerning, institution, fromMs, toMs }: EventFilter): boolean =>
@@ -71,8 +68,8 @@ const isOpen = ({ groups, concerning, institution, fromMs, toMs }: EventFilter):
  */
 export async function eventPage(
   client: PhrClient,
-  { filter, shown }: { filter: EventFilter; shown: number },
   options: CallOptions,
+  { filter, shown }: { filter: EventFilter; shown: number },
 ): Promise<EventPage> {
   if (isOpen(filter)) return await newestPage(client, shown, options);
   const { all, report } = await filtered(client, filter, options);
@@ -138,7 +135,7 @@ async function idsNamed(
     .filter(({ kind }) => kind === 'person.register')
     .map(({ sender }) => toHex(sender));
   const names = await namesOf(client, registered, options);
-  return new Set([...names].flatMap(([id, name]) => (name.toLowerCase().includes(wanted) ? [id] : [])));
+  return new Set([...names].flatMap(([id, name]) => (name !== '' && isNamed(name, wanted) ? [id] : [])));
 }
 
 export async function linesOf(
@@ -146,39 +143,26 @@ export async function linesOf(
   events: readonly LedgerLine[],
   options: CallOptions,
 ): Promise<EventLine[]> {
-  const senders = await client.read(
-    events.map(({ sender }) => stateKeys.person(sender)),
-    options,
-  );
-  const textOf = (id: Uint8Array | null): string | null => (id === null ? null : toHex(id));
-  const ids = events.flatMap(({ sender, subject }) => [
-    toHex(sender),
-    ...(subject === null ? [] : [toHex(subject)]),
+  const ids = events.flatMap(({ sender, patient, subject }) => [
+    sender,
+    patient ?? sender,
+    subject ?? sender,
   ]);
-  const names = await namesOf(client, ids, options);
-  return events.map((event) => {
-    const sender = readPerson(senders.get, event.sender);
-    const { height, timeMs, kind, records, code } = event;
-    const subject = textOf(event.subject);
-    return {
-      height,
-      timeMs,
-      kind,
-      group: groupOf(kind),
-      transaction: toHex(event.transaction),
-      sender: toHex(event.sender),
-      senderName: names.get(toHex(event.sender)) ?? '',
-      senderRole: sender?.role ?? '',
-      senderHome: sender === undefined ? '' : institutionName(client, sender.home),
-      patient: textOf(event.patient),
-      subject,
-      subjectName: subject === null ? '' : (names.get(subject) ?? ''),
-      grant: textOf(event.grant),
-      emergency: textOf(event.emergency),
-      records,
-      code,
-    };
-  });
+  const who = await whoAre(client, ids.map(toHex), options);
+  const textOf = (id: Uint8Array | null): string | null => (id === null ? null : toHex(id));
+  return events.map(({ height, timeMs, kind, records, code, ...event }) => ({
+    height,
+    timeMs,
+    kind,
+    transaction: toHex(event.transaction),
+    sender: who(toHex(event.sender)),
+    patient: event.patient === null ? null : who(toHex(event.patient)),
+    subject: event.subject === null ? null : who(toHex(event.subject)),
+    grant: textOf(event.grant),
+    emergency: textOf(event.emergency),
+    records,
+    code,
+  }));
 }
 
 /** Patients of some events, each once, in order of appearance. */

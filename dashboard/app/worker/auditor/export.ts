@@ -1,7 +1,9 @@
 import { encode, toHex, utf8 } from '#crypto';
+import { ClientError } from '#node/client';
 import type { CallOptions, PhrClient } from '#node/client';
 import { auditEventsOf, encodeResource } from '#node/records';
 import { idOf } from '../directory.ts';
+import { replayOf } from './replay.ts';
 import { filtered, linesOf, patientsOf } from './events.ts';
 import type { EventFilter, EventLine } from './events.ts';
 
@@ -15,42 +17,55 @@ export interface ExportedFile {
   height: number;
 }
 
-const COLUMNS = [
-  'height',
-  'time',
-  'kind',
-  'transaction',
-  'sender',
-  'senderRole',
-  'senderHome',
-  'patient',
-  'subject',
-  'grant',
-  'emergency',
-  'records',
-  'code',
-] as const;
+type Wanted =
+  | { format: 'csv' | 'fhir'; filter: EventFilter }
+  | { format: 'proof'; patient: string }
+  | { format: 'blocks' };
+
+export function exportFile(client: PhrClient, options: CallOptions, wanted: Wanted): Promise<ExportedFile> {
+  if (wanted.format === 'blocks') return exportBlocks(client, options);
+  if (wanted.format === 'proof') return exportProof(client, wanted, options);
+  return (wanted.format === 'csv' ? exportCsv : exportFhir)(client, wanted.filter, options);
+}
+
+const COLUMNS: Record<string, (line: EventLine) => string | number | null | undefined> = {
+  height: ({ height }) => height,
+  time: ({ timeMs }) => new Date(timeMs).toISOString(),
+  kind: ({ kind }) => kind,
+  transaction: ({ transaction }) => transaction,
+  sender: ({ sender }) => sender.id,
+  senderRole: ({ sender }) => sender.role,
+  senderHome: ({ sender }) => sender.home,
+  patient: ({ patient }) => patient?.id,
+  subject: ({ subject }) => subject?.id,
+  grant: ({ grant }) => grant,
+  emergency: ({ emergency }) => emergency,
+  records: ({ records }) => records,
+  code: ({ code }) => code,
+};
 
 /** Events that fit, as RFC 4180: ids, numbers, times and kinds of a fixed list, so nothing that a table would execute. */
-export async function exportCsv(
+async function exportCsv(
   client: PhrClient,
   filter: EventFilter,
   options: CallOptions,
 ): Promise<ExportedFile> {
   const { all, report } = await filtered(client, filter, options);
   const lines = await linesOf(client, all, options);
-  const rows = lines.map((line) => COLUMNS.map((column) => cellOf(line, column)));
-  const text = [COLUMNS, ...rows].map((cells) => `${cells.join(',')}\r\n`).join('');
-  return file(`phr-events-${report.height}.csv`, 'text/csv', utf8(text), lines.length, report.height);
-}
-
-function cellOf(line: EventLine, column: (typeof COLUMNS)[number]): string {
-  const value = column === 'time' ? new Date(line.timeMs).toISOString() : line[column];
-  return value === null ? '' : String(value);
+  const rows = lines.map((line) => Object.values(COLUMNS).map((cellOf) => cellOf(line) ?? ''));
+  const text = [Object.keys(COLUMNS), ...rows].map((cells) => `${cells.join(',')}\r\n`).join('');
+  const { height } = report;
+  return {
+    name: `phr-events-${height}.csv`,
+    mediaType: 'text/csv',
+    bytes: utf8(text),
+    count: lines.length,
+    height,
+  };
 }
 
 /** The proven audit lists of all patients whom the events concern, as FHIR R4 AuditEvent (IHE BALP), one a line. */
-export async function exportFhir(
+async function exportFhir(
   client: PhrClient,
   filter: EventFilter,
   options: CallOptions,
@@ -68,59 +83,46 @@ export async function exportFhir(
     }
   }
   const name = `phr-audit-events-${report.height}.ndjson`;
-  return file(name, 'application/fhir+ndjson', joined(parts), parts.length / 2, report.height);
+  const bytes = new Uint8Array(await new Blob(parts as BlobPart[]).arrayBuffer());
+  return {
+    name,
+    mediaType: 'application/fhir+ndjson',
+    bytes,
+    count: parts.length / 2,
+    height: report.height,
+  };
 }
 
 /** One patient's whole list as a file that proves itself to anybody with the genesis: `phr audit verify`. */
-export async function exportProof(
+async function exportProof(
   client: PhrClient,
   { patient: text }: { patient: string },
   options: CallOptions,
 ): Promise<ExportedFile> {
-  const patient = idOf(text);
+  const patient = await patientOf(client, text, options);
   const { lines, height } = await client.audit.whoHasSeen(patient, options);
   const bytes = await client.audit.export(patient, options);
-  return file(
-    `phr-audit-${text.slice(0, 16)}.phr-audit`,
-    'application/octet-stream',
-    bytes,
-    lines.length,
-    height,
-  );
+  const name = `phr-audit-${toHex(patient).slice(0, 16)}.phr-audit`;
+  return { name, mediaType: 'application/octet-stream', bytes, count: lines.length, height };
+}
+
+/** By the whole number, or by as much of it as the events show. @throws ClientError `not-found` unless it is one patient's */
+async function patientOf(client: PhrClient, text: string, options: CallOptions): Promise<Uint8Array> {
+  if (!/^[0-9a-f]{8,63}$/.test(text)) return idOf(text);
+  const { replay } = await replayOf(client, options);
+  const [only, other] = patientsOf(replay.events).filter((id) => toHex(id).startsWith(text));
+  if (only === undefined || other !== undefined) throw new ClientError('not-found', { what: 'patient' });
+  return only;
 }
 
 /** All blocks with the certificates of those who signed them: whoever has the genesis can execute them anew. */
-export async function exportBlocks(client: PhrClient, options: CallOptions): Promise<ExportedFile> {
+async function exportBlocks(client: PhrClient, options: CallOptions): Promise<ExportedFile> {
   const blocks: { block: Uint8Array; certificate: Uint8Array }[] = [];
   for await (const { bytes, certificate } of client.chain.blocks({ from: 1 }, options)) {
     blocks.push({ block: bytes, certificate });
   }
   const bundle = encode({ format: 'phr-mesh-blocks', version: 1, chainId: client.chainId, from: 1, blocks });
-  return file(
-    `phr-blocks-${blocks.length}.cbor`,
-    'application/vnd.ipld.dag-cbor',
-    bundle,
-    blocks.length,
-    blocks.length,
-  );
-}
-
-function file(
-  name: string,
-  mediaType: string,
-  bytes: Uint8Array,
-  count: number,
-  height: number,
-): ExportedFile {
-  return { name, mediaType, bytes, count, height };
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
+  const count = blocks.length;
+  const mediaType = 'application/vnd.ipld.dag-cbor';
+  return { name: `phr-blocks-${count}.cbor`, mediaType, bytes: bundle, count, height: count };
 }

@@ -46,8 +46,8 @@ export interface StudyExport {
  */
 export async function exportStudy(
   client: PhrClient,
-  { protocol, dates = 'years' }: StudyExportInput,
   options: CallOptions,
+  { protocol, dates = 'years' }: StudyExportInput,
 ): Promise<StudyExport> {
   const study = (await studies(client, options)).find((one) => one.protocol === protocol);
   const live = study?.shared.filter(({ state }) => state === 'live') ?? [];

@@ -19,7 +19,7 @@ export interface SentLine {
   refusal: string;
 }
 
-export interface AskInput {
+interface AskInput {
   patient: string;
   /** Empty: the patient. */
   to: string;
@@ -57,8 +57,8 @@ export async function sentRequests(client: PhrClient, options: CallOptions): Pro
 /** The message begins with the study, so that whoever answers can name it in the grant. */
 export async function ask(
   client: PhrClient,
-  input: AskInput,
   options: CallOptions,
+  input: AskInput,
 ): Promise<{ height: number }> {
   const { protocol, title } = input;
   if (!isProtocol(protocol)) throw new ClientError('input-invalid', { what: 'protocol' });

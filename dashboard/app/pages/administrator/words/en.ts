@@ -3,6 +3,16 @@ import { kindWords } from './en-kinds.ts';
 export const words = {
   ...kindWords,
   'administrator.reading': 'Reading and checking',
+  'administrator.who.you': 'You',
+  'administrator.who.of': '{what} of {home}',
+  'administrator.who.patient': 'A patient',
+  'administrator.who.doctor': 'A doctor',
+  'administrator.who.researcher': 'A researcher',
+  'administrator.who.auditor': 'An auditor',
+  'administrator.who.administrator': 'An administrator',
+  'administrator.who.device': 'A device',
+  'administrator.who.node': 'The node',
+  'administrator.who.other': 'Somebody',
   'administrator.column.name': 'Name',
   'administrator.column.role': 'Role',
   'administrator.column.state': 'State',
@@ -11,6 +21,7 @@ export const words = {
   'administrator.column.voices': 'Approvals',
   'administrator.column.next': 'Next',
   'administrator.column.action': 'Action',
+  'administrator.state.any': 'Any state',
   'administrator.state.pending': 'waits for approval',
   'administrator.state.active': 'active',
   'administrator.state.refused': 'refused',
@@ -38,8 +49,7 @@ export const words = {
   'administrator.home.menu': 'Home',
   'administrator.home.lead': 'Applications and emergencies of your institution.',
   'administrator.home.quiet': 'Nothing waits for you',
-  'administrator.home.quiet.text':
-    'New applications and emergencies appear here by themselves when you open this page.',
+  'administrator.home.quiet.text': 'New applications and emergencies appear here by themselves.',
   'administrator.home.waiting': 'Applications to decide',
   'administrator.home.others': {
     one: '{count} more waits for another administrator',
@@ -58,7 +68,6 @@ export const words = {
   'administrator.count.administrator': 'Administrators',
   'administrator.count.suspended': 'Suspended',
   'administrator.approvals.title': 'Applications',
-  'administrator.approvals.menu': 'Applications',
   'administrator.approvals.lead':
     'Nobody can do anything until your institution approves. Doctors and administrators need two of you.',
   'administrator.approvals.empty': 'No application waits',
@@ -143,7 +152,6 @@ export const words = {
     one: 'The same identity is registered under another number',
     other: 'The same identity is registered under {count} other numbers',
   },
-  'administrator.move.matches.at': 'at {institution}',
   'administrator.move.matches.text':
     'Ask them about it. Receive them when they have a reason, such as keys that were lost for good.',
   'administrator.move.clear': 'No other registration was found',
@@ -162,7 +170,7 @@ export const words = {
   'administrator.people.all': 'All roles',
   'administrator.people.caption': { one: '{count} person', other: '{count} people' },
   'administrator.people.empty': 'Nobody fits',
-  'administrator.people.empty.text': 'Write less of the name, or choose all roles.',
+  'administrator.people.empty.text': 'Write less of the name, or choose all roles and any state.',
   'administrator.person.title': 'Person',
   'administrator.person.lead': 'What they said of themselves, what was decided, and what you can do.',
   'administrator.person.back': 'Back to the people',
@@ -209,7 +217,8 @@ export const words = {
   'administrator.assign.title': 'Assign a doctor',
   'administrator.assign.lead': 'You propose; the patient accepts. Only then can the doctor read anything.',
   'administrator.assign.for': 'Patient:',
-  'administrator.assign.everywhere': 'All institutions',
+  'administrator.assign.search': 'Find by name, speciality or institution',
+  'administrator.assign.more': '{count} more are found by typing above',
   'administrator.assign.missing': 'Choose a doctor',
   'administrator.assign.none': 'There is no doctor to assign',
   'administrator.assign.none.text':
@@ -228,6 +237,9 @@ export const words = {
   'administrator.care.assigned': 'Proposed',
   'administrator.care.changed': 'Last change',
   'administrator.care.end': 'End',
+  'administrator.care.end.title': 'End the assignment of {name}?',
+  'administrator.care.end.text':
+    'This doctor is then not in charge of the patient. To undo it, you propose again and the patient accepts.',
   'administrator.care.devices': {
     one: '{count} device enrolled by the patient',
     other: '{count} devices enrolled by the patient',
@@ -251,7 +263,7 @@ export const words = {
   'administrator.emergency.phase.over': 'over',
   'administrator.emergency.reason': 'Reason',
   'administrator.emergency.reason.ETREAT': 'Emergency treatment',
-  'administrator.emergency.reason.BTG': 'Break the glass: no other way in time',
+  'administrator.emergency.reason.BTG': 'No other way in time',
   'administrator.emergency.reason.DISASTER': 'Disaster',
   'administrator.emergency.text': 'What the doctor wrote',
   'administrator.emergency.text.sealed': 'You are not among those who can read it, or it is damaged',
@@ -269,8 +281,8 @@ export const words = {
   'administrator.emergency.about': 'Patient, as the doctor says',
   'administrator.emergency.verdict': 'Judgement',
   'administrator.emergency.verdict.none': 'Not reviewed yet',
-  'administrator.emergency.verdict.justified': 'Justified, says {name}',
-  'administrator.emergency.verdict.not-justified': 'Not justified, says {name}',
+  'administrator.emergency.verdict.justified': 'Justified. Reviewed by: {name}',
+  'administrator.emergency.verdict.not-justified': 'Not justified. Reviewed by: {name}',
   'administrator.emergency.countersign': 'Vouch for it',
   'administrator.emergency.countersign.title': 'Vouch for this emergency?',
   'administrator.emergency.countersign.text':
@@ -307,7 +319,6 @@ export const words = {
   'administrator.recovery.limit.text':
     'It gives back the right to sign. Records open again when somebody who still has the keys, a doctor in charge or another device of the person, opens them to the new keys. Administrators alone read nothing.',
   'administrator.backups.title': 'Backups and pages',
-  'administrator.backups.menu': 'Backups and pages',
   'administrator.backups.lead':
     'What was copied of this node, whether the copy was proven whole, and which pages the node should serve.',
   'administrator.backups.none': 'No backup of this node is known',

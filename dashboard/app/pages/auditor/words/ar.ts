@@ -42,10 +42,8 @@ export const words: Translation<typeof en> = {
   'auditor.activity.empty': 'لم يقرأ أحد سجلات غيره بعد',
   'auditor.activity.empty.text': 'يظهر هنا كل من يفتح سجلا لغيره.',
   'auditor.activity.next': 'للنظر عن قرب',
-  'auditor.activity.next.text':
-    'أدخل الاسم في صفحة الأحداث عند «يتعلق بـ»: فيظهر كل فعل مع وقته. «ليلا» تعني من الساعة 22 إلى 6 حيث أنت.',
+  'auditor.activity.next.text': 'يقود الاسم إلى كل فعل لهذا الشخص مع وقته. الليل من الساعة 22 إلى 6 حيث أنت.',
   'auditor.chain.title': 'تحقق من السلسلة',
-  'auditor.chain.menu': 'تحقق من السلسلة',
   'auditor.chain.lead': 'ينفذ هذا المتصفح كل شيء من البداية ويقارنه بما وقعته المؤسسات.',
   'auditor.chain.start': 'تحقق من كل شيء',
   'auditor.chain.holds': 'السلسلة سليمة',
@@ -103,7 +101,6 @@ export const words: Translation<typeof en> = {
   'auditor.refusals.word': 'هذه القائمة كلام العقدة نفسها',
   'auditor.refusals.word.text': 'ليست جزءا من السجل الموزع، وتحفظ أحدث الحالات فقط، ولكل عقدة قائمتها.',
   'auditor.export.title': 'تصدير',
-  'auditor.export.menu': 'تصدير',
   'auditor.export.lead': 'يُصنع في هذا المتصفح مما فُحص. لا أسماء مرضى في أي ملف.',
   'auditor.export.events': 'الأحداث',
   'auditor.export.events.text':
@@ -113,8 +110,8 @@ export const words: Translation<typeof en> = {
   'auditor.export.proofs': 'ملفات تثبت نفسها',
   'auditor.export.proofs.text':
     'تحمل تواقيع المؤسسات. الأمر phr audit verify وصفحة «تحقق من إثبات» يفحصان قائمة المريض بملف البداية وحده؛ والكتل لمن يريد تنفيذها من جديد.',
-  'auditor.export.patient': 'رقم حساب المريض',
-  'auditor.export.patient.hint': '64 حرفا ورقما كما في قائمة الأحداث، أو ابحث بالاسم أعلاه',
+  'auditor.export.patient': 'المريض',
+  'auditor.export.patient.hint': 'ابحث عنه بالاسم أعلاه، أو أدخل الحروف والأرقام الثمانية التي تظهر في الأحداث.',
   'auditor.export.proof': 'القائمة الكاملة لهذا المريض',
   'auditor.export.blocks': 'كل الكتل مع الشهادات (CBOR)',
   'auditor.export.making': 'جار صنع الملف',

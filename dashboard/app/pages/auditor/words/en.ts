@@ -42,9 +42,8 @@ export const words = {
   'auditor.activity.empty.text': 'Whoever opens a record of somebody else appears here.',
   'auditor.activity.next': 'To look closer',
   'auditor.activity.next.text':
-    'Enter the name under Events, “Concerning”: that shows each act with its time. At night means from 22 to 6 o’clock where you are.',
+    'A name leads to each act of that person, with its time. At night means from 22 to 6 o’clock where you are.',
   'auditor.chain.title': 'Verify the chain',
-  'auditor.chain.menu': 'Verify the chain',
   'auditor.chain.lead':
     'This browser executes everything anew from the genesis and compares it with what the institutions signed.',
   'auditor.chain.start': 'Verify everything',
@@ -108,7 +107,6 @@ export const words = {
   'auditor.refusals.word.text':
     'It is not part of the ledger, keeps the newest cases only, and every node has a list of its own.',
   'auditor.export.title': 'Export',
-  'auditor.export.menu': 'Export',
   'auditor.export.lead':
     'Made in this browser from what was checked. Names of patients are in none of the files.',
   'auditor.export.events': 'Events',
@@ -119,9 +117,9 @@ export const words = {
   'auditor.export.proofs': 'Files that prove themselves',
   'auditor.export.proofs.text':
     'They carry the signatures of the institutions. “phr audit verify” and the page “Verify a proof” check the list of a patient with the genesis alone; the blocks are for whoever wants to execute them anew.',
-  'auditor.export.patient': 'Account number of the patient',
+  'auditor.export.patient': 'Patient',
   'auditor.export.patient.hint':
-    '64 letters and digits, as in the list of events; or find them by name above',
+    'Find them by name above, or enter the 8 letters and digits that the events show.',
   'auditor.export.proof': 'Complete list of this patient',
   'auditor.export.blocks': 'All blocks with certificates (CBOR)',
   'auditor.export.making': 'Making the file',

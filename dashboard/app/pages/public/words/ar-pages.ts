@@ -36,6 +36,7 @@ export const pageWords: Translation<typeof en> = {
   'public.register.birth': 'عنك',
   'public.register.birth-date': 'تاريخ الميلاد',
   'public.register.birth-date.missing': 'أدخل تاريخ ميلادك',
+  'public.register.birth-date.wrong': 'تحقق من السنة: يجب أن تكون بين 1880 واليوم',
   'public.register.sex': 'الجنس في وثائقك',
   'public.register.sex.female': 'أنثى',
   'public.register.sex.male': 'ذكر',
@@ -63,6 +64,7 @@ export const pageWords: Translation<typeof en> = {
   'public.sheet.title': 'رمز الاستعادة',
   'public.sheet.text':
     'إن نسيت عبارة المرور فهذا الرمز يفتح حسابك، ويفتحه لكل من يملكه: اطبعه أو اكتبه واحفظه حيث تحفظ جواز سفرك.',
+  'public.sheet.where': 'أين تستخدمه:',
   'public.sheet.number': 'رقم حسابك. لا حاجة إلى نسخه: تستطيع مؤسستك إيجاده.',
   'public.sheet.warning': 'لا يستطيع أحد أن يعطيك هذا الرمز ثانية دون حسابك.',
   'public.sheet.sure': 'قبل أن تتابع',

@@ -39,6 +39,7 @@ export const pageWords = {
   'public.register.birth': 'About you',
   'public.register.birth-date': 'Date of birth',
   'public.register.birth-date.missing': 'Enter your date of birth',
+  'public.register.birth-date.wrong': 'Check the year: it must lie between 1880 and today',
   'public.register.sex': 'Sex in your documents',
   'public.register.sex.female': 'Female',
   'public.register.sex.male': 'Male',
@@ -67,6 +68,7 @@ export const pageWords = {
   'public.sheet.title': 'Recovery code',
   'public.sheet.text':
     'If you forget your passphrase, this code opens your account. It does so for anybody who has it: print it or write it down, and keep it where you keep your passport.',
+  'public.sheet.where': 'Where to use it:',
   'public.sheet.number': 'Number of your account. You need not copy it: your institution can find it.',
   'public.sheet.warning': 'Nobody can give you this code again without your account.',
   'public.sheet.sure': 'Before you go on',

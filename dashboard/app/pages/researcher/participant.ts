@@ -1,0 +1,5 @@
+import { t } from '../../words/translate.ts';
+import { shortId } from '../parts/person-name.tsx';
+
+/** A researcher is told no name: the first letters of the number tell participants apart. */
+export const participantText = (id: string): string => t('researcher.participant', { id: shortId(id) });
