@@ -12,13 +12,16 @@ import { playScenario } from '../../scripts/devnet/scenario/scenario.ts';
 import { readState, requireState } from '../../scripts/devnet/state-file.ts';
 import { bringUp } from '../../scripts/devnet/up.ts';
 import { launchChromium } from './chromium.ts';
-import { signIn } from './dashboard-world.ts';
-import { say } from './words.ts';
+import { DESK, layOut, speak, WINDOW } from './route-looks.ts';
+
+/** Enough for every list and plot to have its full shape; each day is opened by patient, doctor, guardian and study. */
+const WEARABLE_DAYS = 5;
 
 /** The scenario `clinic` on four real nodes, and a browser. */
 export class ClinicWorld {
   readonly #scratch: string | undefined;
   readonly #dataDir: string;
+  readonly #windows = new Map<string | null, Promise<Page>>();
   readonly accounts: readonly SeededAccount[];
   readonly browser: Browser;
   /** What pages said on their consoles that was no mere word. */
@@ -36,7 +39,7 @@ export class ClinicWorld {
     this.browser = init.browser;
   }
 
-  static async open(fromPort: number): Promise<ClinicWorld> {
+  static async open(fromPort: number, signingIn: readonly string[]): Promise<ClinicWorld> {
     const running = process.env['PHR_CLINIC_DATA'];
     if (running !== undefined) return ClinicWorld.#attach(running);
     await ensureBuilt();
@@ -45,7 +48,14 @@ export class ClinicWorld {
     const plan = planDevnet({ seed: 'clinic', nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
     const io = { out: () => undefined, signal: new AbortController().signal };
     await bringUp(dataDir, plan, { fresh: true, io });
-    await playScenario('clinic', { dataDir, plan, io, nowMs: Date.now() });
+    await playScenario('clinic', {
+      dataDir,
+      plan,
+      io,
+      nowMs: Date.now(),
+      signingIn,
+      wearableDays: WEARABLE_DAYS,
+    });
     const accounts = accountsOf(plan, 'clinic');
     return new ClinicWorld({ scratch, dataDir, accounts, browser: await launchChromium() });
   }
@@ -67,38 +77,45 @@ export class ClinicWorld {
     return this.accounts.find((each) => each.name === name)!;
   }
 
-  /** A window of its own in which this person is signed in, at her own institution. */
-  async signedIn(name: string, options: { language?: string } = {}): Promise<Page> {
-    const { passphrase, role, url } = this.account(name);
-    const page = await this.#window(url);
-    await signIn(page, name, passphrase);
-    await page.waitForURL(`**/${role}`);
-    if (options.language !== undefined)
-      await page.getByLabel(say('shell.language')).selectOption(options.language);
+  /** The window of a person, opened once: a sign-in costs as much as five pages. Null is a stranger at north. */
+  windowOf(name: string | null): Promise<Page> {
+    const window = this.#windows.get(name) ?? this.#markedWindow(name);
+    this.#windows.set(name, window);
+    return window;
+  }
+
+  /** The same window, for somebody who works in it. */
+  async inEnglish(name: string | null): Promise<Page> {
+    const page = await this.windowOf(name);
+    await speak(page, 'en');
     return page;
   }
 
-  /** A window in the pseudo language, in which every word of ours is in brackets; null is a stranger at north. */
-  async markedWindow(name: string | null): Promise<Page> {
-    const { passphrase, role } = this.account(name ?? 'ada-nilsen');
-    const page = await this.windowAt(name ?? 'ada-nilsen');
-    await page.goto('/?lang=pseudo');
+  /** In the pseudo language, in which every word of ours is in brackets. */
+  async #markedWindow(name: string | null): Promise<Page> {
+    const { passphrase, url } = this.account(name ?? 'ada-nilsen');
+    const page = await this.#window(url);
+    // Not by way of the home, which opens the whole record.
+    await page.goto('/?lang=pseudo&next=/recover');
     if (name === null) return page;
     await page.locator('#account-name').fill(name);
     await page.locator('#passphrase').fill(passphrase);
-    await page.locator('main button[type=submit]').click();
-    await page.waitForURL(`**/${role}`);
+    await page.keyboard.press('Enter');
+    await page.waitForURL((at) => at.pathname === '/recover');
     return page;
   }
 
-  /** A window at the home of somebody, in which nobody is signed in. */
-  windowAt(name: string): Promise<Page> {
-    return this.#window(this.account(name).url);
-  }
-
   async #window(baseURL: string): Promise<Page> {
-    const context = await this.browser.newContext({ baseURL, reducedMotion: 'reduce' });
+    const context = await this.browser.newContext({
+      baseURL,
+      reducedMotion: 'reduce',
+      serviceWorkers: 'block',
+      viewport: WINDOW,
+    });
+    // Somebody sits before it: on a busy machine a window would lock while it waits for its turn.
+    await context.addInitScript(() => setInterval(() => dispatchEvent(new Event('keydown')), 60_000));
     const page = await context.newPage();
+    await layOut(page, DESK);
     page.on('console', (message) => {
       const isRefusedRequest = message.text().startsWith('Failed to load resource');
       if (message.type() === 'error' && !isRefusedRequest) this.complaints.push(message.text());

@@ -1,22 +1,28 @@
-import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import type { AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ALL_ROUTES } from '../../dashboard/app/router/all-routes.ts';
 import { CLINIC_PEOPLE } from '../../scripts/devnet/scenario/clinic-people.ts';
+import { STUDIES } from '../../scripts/devnet/scenario/clinic-plan.ts';
 import { ClinicWorld } from './clinic-world.ts';
-import { arrive, PASSPHRASE } from './journey-steps.ts';
-import { findParameters, visitsOf } from './route-visits.ts';
+import { arrive } from './journey-steps.ts';
+import { findParameters, VISITORS, visitsOf } from './route-visits.ts';
 import type { Visit } from './route-visits.ts';
 import { literals } from './literals.ts';
 import { rolesAtWork } from './roles-at-work.ts';
-import { say } from './words.ts';
+import {
+  COLOURS,
+  DESK,
+  faultsInForcedColours,
+  faultsOfAxe,
+  layOut,
+  PHONE,
+  speak,
+  tooWide,
+  WALL,
+} from './route-looks.ts';
+import { visitorAtWork } from './visitor-at-work.ts';
 
 /** One walk over every page of the app, in a clinic in which every page has something in it. */
-
-const WIDTHS = [360, 1280, 1920] as const;
-const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /** Names of this world, numbers of people, ids, codes: what stands on pages and is no word of ours. */
 const DATA = new RegExp(
@@ -30,6 +36,7 @@ const DATA = new RegExp(
       family.toUpperCase(),
       ...(field === undefined ? [] : [field]),
     ]),
+    ...Object.values(STUDIES).map(({ title }) => title),
     'north',
     'east',
     'south',
@@ -43,133 +50,84 @@ const DATA = new RegExp(
 
 let world: ClinicWorld;
 let visits: ReadonlyMap<string, Visit> = new Map();
-const windows = new Map<string, Promise<Page>>();
+const windowOf = (who: string | null): Promise<Page> => world.windowOf(who);
 
-/** The window of a person, in which every word of ours is marked. */
-const windowOf = (who: string | null): Promise<Page> => {
-  const known = windows.get(who ?? '');
-  if (known !== undefined) return known;
-  const opening = world.markedWindow(who);
-  windows.set(who ?? '', opening);
-  return opening;
-};
+/** What the walk found wrong, for the tests to speak of. */
+const found: Record<'marked' | 'arabic' | 'printed', string[]> = { marked: [], arabic: [], printed: [] };
+let printed = 0;
 
 beforeAll(async () => {
-  world = await ClinicWorld.open(14_400);
+  world = await ClinicWorld.open(14_400, [...VISITORS, 'north-admin-2']);
   visits = visitsOf(world, await findParameters(windowOf));
-});
-afterAll(async () => world?.close());
-
-/** Colours cost most of the time, and are the same for a page of any width. */
-const LOOKS = {
-  all: {},
-  colours: { runOnly: ['color-contrast'] },
-  rest: { rules: { 'color-contrast': { enabled: false } } },
-};
-
-/** What keeps colours of ours where the reader's system forces its own: the rest has the system's contrast. */
-const OWN_COLOURS = `[...document.body.querySelectorAll('*')].filter((element) =>
-  element.checkVisibility() && getComputedStyle(element).forcedColorAdjust === 'none')`;
-
-async function faultsOfAxe(page: Page, look: keyof typeof LOOKS = 'all', of = 'document'): Promise<string[]> {
-  // Through the debugger, which the page's own policy does not concern.
-  await page.evaluate(`window.axe === undefined && (() => { ${axeSource} })()`);
-  const options = JSON.stringify({ ...LOOKS[look], resultTypes: ['violations'] });
-  const results = await page.evaluate<AxeResults>(`axe.run(${of}, ${options})`);
-  return results.violations.flatMap(({ id, nodes }) =>
-    nodes.map(({ target }) => `${id}: ${target.join(' ')}`),
-  );
-}
-
-async function tooWide(page: Page, widths: readonly number[] = WIDTHS): Promise<string[]> {
-  const found: string[] = [];
-  for (const width of widths) {
-    await page.setViewportSize({ width, height: 900 });
-    // What is drawn is drawn anew for the new width, a moment later.
-    await page
-      .waitForFunction(() => document.documentElement.scrollWidth <= innerWidth, undefined, {
-        timeout: 60_000,
-      })
-      .catch(() => found.push(`wider than a window of ${width}`));
-  }
-  await page.setViewportSize({ width: 1280, height: 900 });
-  return found;
-}
-
-/** On a desk there is nothing more than on a phone but the menu, which is the same on all pages of a person. */
-const menusSeen = new WeakSet<Page>();
-
-/** What is wrong with a page in the marked language. */
-async function faultsOf(page: Page, path: string): Promise<string[]> {
-  await arrive(page, path);
-  const faults = (await page.locator('.failure').allInnerTexts()).map((text) => `failed: ${text}`);
-  faults.push(...(await literals(page, DATA)).map((text) => `not in a locale file: ${text}`));
-  faults.push(...(await faultsOfAxe(page, menusSeen.has(page) ? 'colours' : 'all')));
-  menusSeen.add(page);
-  await page.emulateMedia({ forcedColors: 'active' });
-  const isOurs = await page.evaluate(`${OWN_COLOURS}.length > 0`);
-  const forced = isOurs ? await faultsOfAxe(page, 'colours', OWN_COLOURS) : [];
-  faults.push(...forced.map((fault) => `forced colours: ${fault}`));
-  await page.emulateMedia({ forcedColors: 'none' });
-  faults.push(...(await tooWide(page)));
-  await page.setViewportSize({ width: WIDTHS[0], height: 900 });
-  faults.push(...(await faultsOfAxe(page, 'rest')).map((fault) => `on a phone: ${fault}`));
-  await page.emulateMedia({ colorScheme: 'dark' });
-  faults.push(...(await faultsOfAxe(page, 'colours')).map((fault) => `dark, on a phone: ${fault}`));
-  await page.emulateMedia({ colorScheme: 'light' });
-  await page.setViewportSize({ width: 1280, height: 900 });
-  return faults.map((fault) => `${path}: ${fault}`);
-}
-
-/** What is wrong with it from right to left. */
-async function faultsInArabic(page: Page, path: string): Promise<string[]> {
-  await arrive(page, path);
-  const direction = await page.evaluate(
-    () => getComputedStyle(document.querySelector('main') ?? document.body).direction,
-  );
-  const faults = [
-    ...(direction === 'rtl' ? [] : ['runs from left to right']),
-    ...(await tooWide(page, [WIDTHS[0]])),
-  ];
-  const heading = await page.locator('h1').first().innerText();
-  const isOurs = /\p{L}/u.test(heading.replaceAll(new RegExp(DATA.source, 'gu'), ''));
-  if (isOurs && !/\p{Script=Arabic}/u.test(heading)) faults.push(`heading: ${heading}`);
-  return faults.map((fault) => `${path} in Arabic: ${fault}`);
-}
-
-/** Every person goes over her routes; two at a time, as a clinic has more than one screen. */
-async function walk(of: (page: Page, path: string) => Promise<string[]>): Promise<string[]> {
-  const rounds = [...Map.groupBy(visits.values(), ({ who }) => who)];
-  const faults: string[] = [];
+  // Every person goes over her routes; two at a time, as a clinic has more than one screen.
+  const rounds = [...Map.groupBy(visits, ([, { who }]) => who)];
   const walker = async (): Promise<void> => {
     for (let next = rounds.shift(); next !== undefined; next = rounds.shift()) {
       const page = await windowOf(next[0]);
-      for (const { path } of next[1]) faults.push(...(await of(page, path)));
+      for (const [at, [pattern, { path }]] of next[1].entries()) await look(page, pattern, path, at === 0);
+      // A page that is left open is read anew after every block of those who work.
+      await arrive(page, '/recover');
     }
   };
   await Promise.all([walker(), walker()]);
+});
+afterAll(async () => world?.close());
+
+/** A page is opened once, and then looked at in every way: to open it costs as much as all of them. */
+async function look(page: Page, pattern: string, path: string, isFirst: boolean): Promise<void> {
+  const note = (kind: keyof typeof found, faults: string[]): void =>
+    void found[kind].push(...faults.map((fault) => `${path}: ${fault}`));
+  await arrive(page, path);
+  note('marked', await faultsOf(page, isFirst));
+  await speak(page, 'ar');
+  note('arabic', await faultsInArabic(page));
+  await layOut(page, DESK);
+  if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
+  await speak(page, 'pseudo');
+}
+
+/** What is wrong with a page in the marked language; it is left as wide as a phone. */
+async function faultsOf(page: Page, isFirst: boolean): Promise<string[]> {
+  const as = (how: string, faults: string[]): string[] => faults.map((fault) => `${how}: ${fault}`);
+  const faults = [
+    ...as('failed', await page.locator('.failure').allInnerTexts()),
+    ...as('not in a locale file', await literals(page, DATA)),
+    ...(await tooWide(page, DESK)),
+    // On a desk there is nothing more than on a phone but the menu, which is the same on all pages of a person.
+    ...(await faultsOfAxe(page, isFirst ? {} : COLOURS)),
+    ...as('forced colours', await faultsInForcedColours(page)),
+    ...(await tooWide(page, WALL)),
+    ...(await tooWide(page, PHONE)),
+  ];
+  await page.emulateMedia({ colorScheme: 'dark' });
+  faults.push(...as('dark, on a phone', await faultsOfAxe(page)));
+  await page.emulateMedia({ colorScheme: 'light' });
   return faults;
 }
 
-/** Moves the focus with the keyboard alone until it is on what has this name. */
-async function reach(page: Page, name: string, what = '*'): Promise<void> {
-  for (let presses = 0; presses < 90; presses += 1) {
-    const focused = await page.evaluate((selector) => {
-      const element = document.activeElement;
-      if (element === null || !element.matches(selector)) return '';
-      const label = element instanceof HTMLInputElement ? element.labels?.[0] : undefined;
-      return (label ?? element).textContent?.trim() ?? '';
-    }, what);
-    if (focused === name) return;
-    await page.keyboard.press('Tab');
-  }
-  throw new Error(`the keyboard does not get to “${name}”`);
+/** What is wrong with it from right to left. */
+async function faultsInArabic(page: Page): Promise<string[]> {
+  const { direction, heading } = await page.evaluate(() => ({
+    direction: getComputedStyle(document.querySelector('main') ?? document.body).direction,
+    heading: document.querySelector('h1')?.innerText ?? 'none',
+  }));
+  const isOurs = /\p{L}/u.test(heading.replaceAll(new RegExp(DATA.source, 'gu'), ''));
+  return [
+    ...(direction === 'rtl' ? [] : ['runs from left to right']),
+    ...(await tooWide(page, PHONE)),
+    ...(isOurs && !/\p{Script=Arabic}/u.test(heading) ? [`heading: ${heading}`] : []),
+  ];
 }
 
-async function type(page: Page, label: string, text: string): Promise<void> {
-  await page.getByText(label, { exact: true }).first().waitFor();
-  await reach(page, label, 'input');
-  await page.keyboard.type(text);
+async function faultsOnPaper(page: Page): Promise<string[]> {
+  await page.emulateMedia({ media: 'print' });
+  const shown = (selector: string): Promise<number> =>
+    page.locator(selector).evaluateAll((all) => all.filter((one) => one.checkVisibility()).length);
+  const banners = await shown('.patient-banner');
+  const controls = await shown('nav, .masthead-end, .footer, button, select, summary');
+  await page.emulateMedia({ media: 'screen' });
+  printed += 1;
+  return banners === 1 && controls === 0 ? [] : [`${banners} banners, ${controls} things to press`];
 }
 
 describe('every route', () => {
@@ -177,90 +135,35 @@ describe('every route', () => {
     expect([...visits.keys()].toSorted()).toEqual(ALL_ROUTES.map(({ path }) => path).toSorted());
   });
 
-  it('has nothing that axe objects to, light, dark or in forced colours, on a desk or a phone, no literal string, and fits 360 to 1,920 px', async () => {
-    expect(await walk(faultsOf)).toEqual([]);
+  it('has nothing that axe objects to, light, dark or in forced colours, on a desk or a phone, no literal string, and fits 360 to 1,920 px', () => {
+    expect(found.marked).toEqual([]);
   });
 
-  it('runs from right to left in Arabic, and fits', async () => {
-    for (const page of await Promise.all(windows.values())) {
-      await page.locator('.language select').selectOption('ar');
-      await page.waitForFunction(() => document.documentElement.dir === 'rtl');
-    }
-    expect(await walk(faultsInArabic)).toEqual([]);
+  it('runs from right to left in Arabic, and fits', () => {
+    expect(found.arabic).toEqual([]);
   });
 
-  it('of a record prints its banner, its contents and nothing to press', async () => {
-    for (const [pattern, { who, path }] of visits) {
-      if (!/records\/:id$|series\/:code$/.test(pattern)) continue;
-      const page = await windowOf(who);
-      await arrive(page, path);
-      await page.emulateMedia({ media: 'print' });
-      const shown = async (selector: string): Promise<number> =>
-        page.locator(selector).evaluateAll((all) => all.filter((one) => one.checkVisibility()).length);
-      expect([path, await shown('.patient-banner')]).toEqual([path, 1]);
-      expect([path, await shown('nav, .masthead-end, .footer, button, select, summary')]).toEqual([path, 0]);
-      await page.emulateMedia({ media: 'screen' });
-    }
+  it('of a record prints its banner, its contents and nothing to press', () => {
+    expect(found.printed).toEqual([]);
+    // A record and a series, each for patient, guardian and doctor.
+    expect(printed).toBe(6);
   });
 
-  it('can be used with the keyboard alone: an application, a sign-in, a search', async () => {
-    const page = await world.windowAt('ada-nilsen');
-    await page.goto('/');
-    await reach(page, say('public.start.patient'));
-    await page.keyboard.press('Enter');
-    await type(page, say('public.register.family'), 'Sommer');
-    await type(page, say('public.register.given'), 'Jule');
-    await page.keyboard.press('Enter');
-    await type(page, say('public.register.birth-date'), '03091971');
-    await reach(page, say('public.register.sex.female'));
-    await page.keyboard.press('Space');
-    await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: say('public.register.contact') }).waitFor();
-    await reach(page, say('design.continue'));
-    await page.keyboard.press('Enter');
-    const account = `jule-${Date.now()}`;
-    await type(page, say('public.sign-in.name'), account);
-    await type(page, say('public.sign-in.passphrase'), PASSPHRASE);
-    await type(page, say('public.passphrase.again'), PASSPHRASE);
-    await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: say('design.check-answers') }).waitFor();
-    await reach(page, say('public.register.action'));
-    await page.keyboard.press('Enter');
-    await page.getByRole('heading', { level: 1, name: say('public.registered.title') }).waitFor();
-    await page.context().close();
-
-    const doctor = await world.windowAt('alice-berg');
-    await doctor.goto('/');
-    await type(doctor, say('public.sign-in.name'), 'alice-berg');
-    await type(doctor, say('public.sign-in.passphrase'), world.account('alice-berg').passphrase);
-    await doctor.keyboard.press('Enter');
-    await doctor.getByRole('link', { name: 'LINDQVIST, Ove' }).waitFor();
-    await reach(doctor, 'LINDQVIST, Ove');
-    await doctor.keyboard.press('Enter');
-    await doctor.locator('.patient-banner').waitFor();
-    await reach(doctor, say('patient.records.search.action'));
-    await doctor.keyboard.press('Enter');
-    await type(doctor, say('doctor.search.words'), 'hypertension');
-    await doctor.keyboard.press('Enter');
-    await doctor.getByRole('heading', { name: /records? with “hypertension”/ }).waitFor();
-    await doctor.context().close();
-  });
+  visitorAtWork(() => world);
 
   it('would be found out: axe objects to what is wrong on a phone and in the dark', async () => {
-    const page = await world.windowAt('ada-nilsen');
-    await page.goto('/about');
-    await page.locator('main h1').waitFor();
-    await page.setViewportSize({ width: WIDTHS[0], height: 900 });
+    const page = await world.inEnglish(null);
+    await arrive(page, '/about');
+    expect(await tooWide(page, PHONE)).toEqual([]);
     await page.evaluate(() => document.querySelector('main')?.append(document.createElement('button')));
-    expect((await faultsOfAxe(page, 'rest')).map((fault) => fault.split(':')[0])).toEqual(['button-name']);
+    expect((await faultsOfAxe(page)).map((fault) => fault.split(':')[0])).toEqual(['button-name']);
     await page.emulateMedia({ colorScheme: 'dark' });
     await page.evaluate(() => {
       const line = document.querySelector<HTMLElement>('main p');
       // Not the colour of what lies under it: that axe takes for hidden on purpose.
       if (line !== null) line.style.color = '#333333';
     });
-    expect(await faultsOfAxe(page, 'colours')).not.toEqual([]);
-    await page.context().close();
+    expect((await faultsOfAxe(page)).join()).toContain('color-contrast');
   });
 });
 

@@ -1,87 +1,146 @@
 import { readFileSync } from 'node:fs';
-import type { Page } from 'playwright-core';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { safeHarborFindings } from '#node/records';
 import { CLINIC_PEOPLE } from '../../scripts/devnet/scenario/clinic-people.ts';
+import { STUDIES } from '../../scripts/devnet/scenario/clinic-plan.ts';
 import type { ClinicWorld } from './clinic-world.ts';
-import { go } from './dashboard-world.ts';
+import { arrive } from './journey-steps.ts';
+import { hit, keyboardOf } from './keyboard-steps.ts';
 import { say } from './words.ts';
 
 let world: ClinicWorld;
 const id = (name: string): string => world.account(name).id;
 
-/** The page is there, with all that it asked for. */
-async function arrived(page: Page, path: string): Promise<void> {
-  await go(page, path);
-  await page.waitForFunction(
-    () => document.querySelector('h1') !== null && document.querySelector('.loading') === null,
-  );
-}
-
 function administratorAtWork(): void {
   describe('an administrator', () => {
     it('approves a patient and hands out a slip with her number and nothing secret', async () => {
-      const page = await world.signedIn('north-admin-1');
-      await arrived(page, `/administrator/approvals/${id('pia-keller')}`);
-      await page.getByRole('button', { name: say('administrator.decide.submit') }).click();
-      await page.getByRole('link', { name: say('administrator.decide.choice.missing') }).waitFor();
-      await page.getByRole('button', { name: say('administrator.move.look') }).click();
+      const page = await world.inEnglish('north-admin-1');
+      const { press, follow, menu, choose, hear } = keyboardOf(page);
+      await menu(say('administrator.approvals.title'));
+      await follow('KELLER, Pia');
+      await press(say('administrator.decide.submit'));
+      await hear(say('administrator.decide.choice.missing'));
+      await press(say('administrator.move.look'));
       await page.getByText(say('administrator.move.clear')).waitFor();
-      await page.getByLabel(say('administrator.decide.approve'), { exact: true }).check();
-      await page.getByRole('button', { name: say('administrator.decide.submit') }).click();
-      await page.getByText(/Agreed by the institutions/).waitFor();
-      await page.getByRole('link', { name: say('administrator.slip.make') }).click();
+      await choose(say('administrator.decide.approve'));
+      await press(say('administrator.decide.submit'));
+      await hear(/Agreed by the institutions/);
+      await follow(say('administrator.slip.make'));
       const slip = page.getByRole('region', { name: say('administrator.slip.make') });
       await slip.waitFor();
       const text = await slip.innerText();
       expect(text).toContain('KELLER, Pia');
       expect(text).toContain(id('pia-keller'));
       expect(text).not.toContain(world.account('pia-keller').passphrase);
-      await page.context().close();
     });
 
     it('can not approve a doctor alone: the voice of the first is one of two, and the second completes it', async () => {
-      const first = await world.signedIn('north-admin-1');
-      await arrived(first, `/administrator/approvals/${id('viktor-hahn')}`);
+      const first = await world.inEnglish('north-admin-1');
+      await arrive(first, `/administrator/approvals/${id('viktor-hahn')}`);
       expect(await first.getByText('1 of 2 approvals').count()).toBe(1);
       expect(await first.getByLabel(say('administrator.decide.approve'), { exact: true }).isDisabled()).toBe(
         true,
       );
-      await first.context().close();
-      const second = await world.signedIn('north-admin-2');
-      await arrived(second, `/administrator/approvals/${id('viktor-hahn')}`);
-      await second.getByLabel(say('administrator.decide.approve'), { exact: true }).check();
-      await second.getByRole('button', { name: say('administrator.decide.submit') }).click();
+      const second = await world.inEnglish('north-admin-2');
+      await arrive(second, `/administrator/approvals/${id('viktor-hahn')}`);
+      await keyboardOf(second).choose(say('administrator.decide.approve'));
+      await keyboardOf(second).press(say('administrator.decide.submit'));
       await second.getByText('The account is active.').waitFor();
-      await second.context().close();
     });
 
     it('refuses only with a reason', async () => {
-      const page = await world.signedIn('north-admin-2');
-      await arrived(page, `/administrator/approvals/${id('samir-nasser')}`);
-      await page.getByLabel(say('administrator.decide.refuse'), { exact: true }).check();
-      await page.getByRole('button', { name: say('administrator.decide.submit') }).click();
+      const page = await world.inEnglish('north-admin-2');
+      await arrive(page, `/administrator/approvals/${id('samir-nasser')}`);
+      await keyboardOf(page).choose(say('administrator.decide.refuse'));
+      await keyboardOf(page).press(say('administrator.decide.submit'));
       await page.getByRole('link', { name: /Write why/ }).waitFor();
       await page.getByLabel(say('administrator.decide.reason'), { exact: true }).fill('No contract yet.');
-      await page.getByRole('button', { name: say('administrator.decide.submit') }).click();
+      await keyboardOf(page).press(say('administrator.decide.submit'));
       await page.getByText(say('administrator.decided.refused.text')).waitFor();
-      await page.context().close();
     });
+  });
+}
+
+function assigningAtWork(): void {
+  it('an administrator finds a doctor by what she does, proposes her, and ends that after a question', async () => {
+    const page = await world.inEnglish('north-admin-1');
+    const { press, follow, choose, type, hear } = keyboardOf(page);
+    await arrive(page, `/administrator/people/${id('pia-keller')}`);
+    // Who approved her is a first administrator, of whom the network knows no name.
+    expect(await page.getByRole('cell', { name: /^You / }).count()).toBe(1);
+    await follow(say('administrator.assign.title'));
+    const doctors = page.locator('.choice label');
+    await doctors.first().waitFor();
+    // Those of her own institution first, by family name.
+    expect((await doctors.allInnerTexts()).slice(0, 4)).toEqual([
+      'Alice Berg',
+      'Viktor Hahn',
+      'Farid Rahman',
+      'Noor Jansen',
+    ]);
+    await type(say('administrator.assign.search'), 'internal west');
+    await expect.poll(() => doctors.allInnerTexts()).toEqual(['Elena Petrova']);
+    await choose('Elena Petrova');
+    await press(say('administrator.assign.submit'));
+    await hear(say('administrator.assign.done'));
+    await press('End: Elena Petrova');
+    await hear('End the assignment of Elena Petrova?');
+    await press(say('administrator.care.end'));
+    await page.getByRole('cell', { name: say('administrator.state.ended') }).waitFor();
+    await arrive(page, '/administrator/emergencies');
+    await page.getByText('An administrator of south').first().waitFor();
+  });
+}
+
+function invitingAtWork(): void {
+  it('a researcher chooses a study by its name, asks many at once, and is told of each', async () => {
+    const page = await world.inEnglish('henrik-solberg');
+    const { press, menu, choose, type, enter, hear } = keyboardOf(page);
+    const card = (name: string): string =>
+      `${world.account(name).url}/doctor/requests/new?patient=${id(name)}`;
+    const ask = async (list: string): Promise<string[]> => {
+      await page.keyboard.insertText(list);
+      await press(say('design.continue'));
+      await type(say('researcher.ask.message'), 'Your pulse of one month.');
+      await press(say('design.continue'));
+      await press(say('researcher.ask.submit'));
+      await hear(/\d of \d sent/);
+      return await page.locator('tbody td').allInnerTexts();
+    };
+    const begin = async (): Promise<void> => {
+      await menu(say('researcher.studies.title'));
+      await menu(say('researcher.ask.title'));
+      await choose(STUDIES.heart.title);
+      await enter();
+      await type(say('researcher.ask.cards'), '');
+    };
+    await begin();
+    await page.keyboard.insertText(`${card('pia-keller')}\nPia Keller`);
+    await press(say('design.continue'));
+    await hit(page.getByRole('link', { name: 'These lines hold no whole card: 2.' }));
+    await page.keyboard.press('Control+a');
+    expect(
+      await ask([card('pia-keller'), '7'.repeat(64), id('pia-keller'), card('johnnie-hermiston')].join('\n')),
+    ).toEqual(['sent', `not sent ${say('researcher.ask.nobody')}`, 'sent']);
+    await begin();
+    expect(await ask(card('pia-keller'))).toEqual([`not sent ${say('refusal.request-open')}`]);
   });
 }
 
 function auditorAtWork(): void {
   describe('an auditor', () => {
     it('executes the chain anew and narrows the events to one person', async () => {
-      const page = await world.signedIn('ada-nilsen');
-      await arrived(page, '/auditor/chain');
-      await page.getByRole('button', { name: say('auditor.chain.start') }).click();
-      await page.getByText(say('auditor.chain.holds')).waitFor();
-      await arrived(page, '/auditor');
+      const page = await world.inEnglish('ada-nilsen');
+      const { press, menu, type, hear } = keyboardOf(page);
+      await menu(say('auditor.chain.title'));
+      await press(say('auditor.chain.start'));
+      await hear(say('auditor.chain.holds'));
+      await menu(say('auditor.events.menu'));
+      await page.getByText(/of [\d,]+ events/).waitFor();
       const rows = page.locator('tbody tr');
       const all = await rows.count();
       // Typed letter by letter: the field stays where it is while the list behind it changes.
-      await page.getByLabel(say('auditor.filter.concerning')).pressSequentially('noor', { delay: 30 });
+      await type(say('auditor.filter.concerning'), 'noor');
       await page.waitForFunction((before) => {
         const now = document.querySelectorAll('tbody tr').length;
         return now > 0 && now < before;
@@ -93,15 +152,14 @@ function auditorAtWork(): void {
           .evaluate((field) => field === document.activeElement),
       ).toBe(true);
       expect(await rows.count()).toBeGreaterThan(3);
-      await page.context().close();
     });
 
     it('saves FHIR audit events in which no patient has a name', async () => {
-      const page = await world.signedIn('ada-nilsen');
-      await arrived(page, '/auditor/export');
+      const page = await world.inEnglish('ada-nilsen');
+      await arrive(page, '/auditor/export');
       const [download] = await Promise.all([
         page.waitForEvent('download'),
-        page.getByRole('button', { name: 'FHIR AuditEvents' }).click(),
+        keyboardOf(page).press(say('auditor.export.fhir')),
       ]);
       const lines = readFileSync(await download.path(), 'utf8')
         .trimEnd()
@@ -111,7 +169,6 @@ function auditorAtWork(): void {
       expect(lines.length).toBeGreaterThan(50);
       const names = CLINIC_PEOPLE.filter(({ role }) => role === 'patient').map(({ family }) => family);
       expect(names.filter((name) => lines.join('').includes(name))).toEqual([]);
-      await page.context().close();
     });
   });
 }
@@ -119,13 +176,15 @@ function auditorAtWork(): void {
 function researcherAtWork(): void {
   describe('a researcher', () => {
     it('exports what was shared through the institutions, without what Safe Harbor names, and is told its k', async () => {
-      const page = await world.signedIn('henrik-solberg');
-      await arrived(page, '/researcher/studies/PHR-2026-014');
-      await page.getByRole('button', { name: /Open and export 3 patients/ }).click();
-      await page.getByText('k = 1: somebody is alone in this export').waitFor();
+      const page = await world.inEnglish('henrik-solberg');
+      const { press, follow, menu, hear } = keyboardOf(page);
+      await menu(say('researcher.studies.title'));
+      await follow(STUDIES.heart.title);
+      await press('Open and export 3 patients');
+      await hear('k = 1: somebody is alone in this export');
       const [download] = await Promise.all([
         page.waitForEvent('download'),
-        page.getByRole('button', { name: say('researcher.export.download') }).click(),
+        press(say('researcher.export.download')),
       ]);
       const text = readFileSync(await download.path(), 'utf8');
       const resources = text
@@ -142,7 +201,6 @@ function researcherAtWork(): void {
         expect(text).not.toContain(family);
         expect(text).not.toContain(birthDate);
       }
-      await page.context().close();
     });
   });
 }
@@ -153,6 +211,8 @@ export function rolesAtWork(clinic: () => ClinicWorld): void {
     world = clinic();
   });
   administratorAtWork();
+  assigningAtWork();
+  invitingAtWork();
   auditorAtWork();
   researcherAtWork();
 }

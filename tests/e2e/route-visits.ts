@@ -32,6 +32,9 @@ const ADMINISTRATOR = 'north-admin-1';
 const AUDITOR = 'ada-nilsen';
 const RESEARCHER = 'henrik-solberg';
 
+/** Everybody who visits a route. */
+export const VISITORS = [PATIENT, ASKED, GUARDIAN, DOCTOR, DELEGATE, ADMINISTRATOR, AUDITOR, RESEARCHER];
+
 const by = (who: string | null, ...paths: string[]): [string, Visit][] =>
   paths.map((path) => [path, { who, path }]);
 
