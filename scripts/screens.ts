@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,71 +15,21 @@ import type { SeededAccount } from './devnet/scenario/accounts.ts';
 import { playScenario } from './devnet/scenario/scenario.ts';
 import { requireState } from './devnet/state-file.ts';
 import { bringUp } from './devnet/up.ts';
+import { SHOTS } from './screens/shots.ts';
+import type { Shot } from './screens/shots.ts';
+import { smallPng } from './screens/small-png.ts';
 
-const OUT = fileURLToPath(new URL('../docs/screens/', import.meta.url));
-const PICTURE_BYTES_MAX = 300 * 1024;
+const PICTURE_BYTES_MAX = 120 * 1024;
 const SETTLED_TIMEOUT_MS = 120_000;
 const DESK = { width: 1280, height: 860 };
-const PHONE = { width: 360, height: 740 };
+const PHONE = { width: 390, height: 844 };
+/** A longer page is cut: a list shows nothing new further down. */
+const HEIGHT_MAX = 1700;
 
-/** One picture: whose window, which page, and what it is called in docs/screens. */
-interface Shot {
-  name: string;
-  /** Account name; undefined for who has not signed in. */
-  who?: string;
-  path: (idOf: (account: string) => string) => string;
-  /** Taken on a phone as well. */
-  onPhone?: boolean;
-  /** A button that is pressed first, and the words that come of it. */
-  press?: { button: string; until: string };
-}
-
-const at = (path: string) => (): string => path;
-
-const SHOTS: readonly Shot[] = [
-  { name: 'start', path: at('/'), onPhone: true },
-  { name: 'network', path: at('/network'), onPhone: true },
-  { name: 'register-patient', path: at('/register/patient') },
-  { name: 'patient-home', who: 'ove-lindqvist', path: at('/patient'), onPhone: true },
-  { name: 'patient-records', who: 'ove-lindqvist', path: at('/patient/records') },
-  { name: 'patient-heart-rate', who: 'ove-lindqvist', path: at('/patient/series/8867-4'), onPhone: true },
-  { name: 'patient-who-has-seen', who: 'ove-lindqvist', path: at('/patient/accesses'), onPhone: true },
-  { name: 'patient-sharing', who: 'ove-lindqvist', path: at('/patient/sharing') },
-  { name: 'patient-requests', who: 'amal-haddad', path: at('/patient/requests') },
-  { name: 'doctor-home', who: 'alice-berg', path: at('/doctor'), onPhone: true },
-  { name: 'doctor-patient', who: 'alice-berg', path: (idOf) => `/doctor/patients/${idOf('ove-lindqvist')}` },
-  { name: 'doctor-requests', who: 'alice-berg', path: at('/doctor/requests') },
-  { name: 'doctor-shared', who: 'bob-whitfield', path: at('/doctor/shared') },
-  { name: 'administrator-home', who: 'north-admin-1', path: at('/administrator') },
-  {
-    name: 'administrator-decide',
-    who: 'north-admin-1',
-    path: (idOf) => `/administrator/approvals/${idOf('pia-keller')}`,
-    onPhone: true,
-  },
-  {
-    name: 'administrator-slip',
-    who: 'north-admin-1',
-    path: (idOf) => `/administrator/people/${idOf('ove-lindqvist')}/slip`,
-  },
-  {
-    name: 'administrator-assign',
-    who: 'north-admin-1',
-    path: (idOf) => `/administrator/people/${idOf('ove-lindqvist')}/assign`,
-  },
-  { name: 'administrator-emergencies', who: 'north-admin-1', path: at('/administrator/emergencies') },
-  { name: 'auditor-events', who: 'ada-nilsen', path: at('/auditor') },
-  {
-    name: 'auditor-chain',
-    who: 'ada-nilsen',
-    path: at('/auditor/chain'),
-    press: { button: 'Verify everything', until: 'The chain holds' },
-  },
-  { name: 'auditor-refusals', who: 'ada-nilsen', path: at('/auditor/refusals') },
-  { name: 'researcher-studies', who: 'henrik-solberg', path: at('/researcher') },
-  { name: 'researcher-study', who: 'henrik-solberg', path: at('/researcher/studies/PHR-2026-014') },
-  { name: 'account', who: 'ove-lindqvist', path: at('/account'), onPhone: true },
-];
+const { values } = parseArgs({
+  options: { data: { type: 'string' }, only: { type: 'string' }, out: { type: 'string' } },
+});
+const OUT = values.out ?? fileURLToPath(new URL('../docs/screens/', import.meta.url));
 
 /** A window in which somebody is signed in, or nobody is. */
 async function windowOf(browser: Browser, account: SeededAccount, isSignedIn: boolean): Promise<Page> {
@@ -89,6 +39,7 @@ async function windowOf(browser: Browser, account: SeededAccount, isSignedIn: bo
     reducedMotion: 'reduce',
     timezoneId: 'UTC',
     locale: 'en-GB',
+    serviceWorkers: 'block',
   });
   const page = await context.newPage();
   await page.goto('/');
@@ -115,7 +66,15 @@ async function settle(page: Page, path: string): Promise<void> {
 
 /** @throws Error when a page failed, or a picture is too large for a repository */
 async function take(page: Page, shot: Shot, idOf: (account: string) => string): Promise<string[]> {
-  await settle(page, shot.path(idOf));
+  await settle(
+    page,
+    shot.path.replaceAll(/\{(.+?)\}/g, (_, account: string) => idOf(account)),
+  );
+  if (shot.follow !== undefined)
+    await settle(
+      page,
+      (await page.locator(`main a[href^="${shot.follow}"]`).first().getAttribute('href')) ?? '',
+    );
   if (shot.press !== undefined) {
     await page.getByRole('button', { name: shot.press.button }).click();
     await page.getByText(shot.press.until).waitFor({ timeout: SETTLED_TIMEOUT_MS });
@@ -123,10 +82,12 @@ async function take(page: Page, shot: Shot, idOf: (account: string) => string): 
   if ((await page.locator('.failure').count()) > 0)
     throw new Error(`${shot.name}: ${await page.locator('.failure').first().innerText()}`);
   const names: string[] = [];
-  for (const size of shot.onPhone === true ? [DESK, PHONE] : [DESK]) {
+  for (const size of [DESK, PHONE]) {
     await page.setViewportSize(size);
-    await page.evaluate(() => scrollTo(0, 0));
-    const picture = await page.screenshot({ animations: 'disabled' });
+    // What is drawn is drawn anew for the new width, a moment later.
+    await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
+    const clip = { x: 0, y: 0, width: size.width, height: HEIGHT_MAX };
+    const picture = smallPng(await page.screenshot({ animations: 'disabled', fullPage: true, clip }));
     const name = `${shot.name}-${size.width}.png`;
     if (picture.length > PICTURE_BYTES_MAX) throw new Error(`${name} has ${picture.length} bytes`);
     writeFileSync(join(OUT, name), picture);
@@ -153,9 +114,6 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
   }
 }
 
-const { values } = parseArgs({
-  options: { data: { type: 'string' }, only: { type: 'string' } },
-});
 const executablePath = findBrowser();
 if (executablePath === undefined) throw new Error('needs Chromium: install it or set CHROMIUM_PATH');
 const stop = new AbortController();
@@ -167,17 +125,24 @@ const dataDir = scratch === undefined ? resolve(values.data ?? '') : join(scratc
 mkdirSync(OUT, { recursive: true });
 const browser = await chromium.launch({
   executablePath,
-  args: ['--headless', '--no-sandbox', '--disable-gpu', '--hide-scrollbars'],
+  args: ['--headless', '--no-sandbox', '--disable-gpu', '--hide-scrollbars', '--disable-lcd-text'],
 });
 try {
   if (scratch !== undefined) {
     await ensureBuilt();
     const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 15_000) });
     await bringUp(dataDir, plan, { fresh: true, io });
-    await playScenario('clinic', { dataDir, plan, io, nowMs: Date.now() });
+    const signingIn = SHOTS.flatMap(({ who }) => who ?? []);
+    await playScenario('clinic', { dataDir, plan, io, nowMs: Date.now(), signingIn });
   }
   const accounts = accountsOf(requireState(dataDir).plan, 'clinic');
   await takeAll(browser, accounts, new RegExp(values.only ?? '.'));
+  const wanted = new Set(
+    SHOTS.flatMap(({ name }) => [DESK, PHONE].map(({ width }) => `${name}-${width}.png`)),
+  );
+  // Pictures of pages and widths of before.
+  const stale = readdirSync(OUT).filter((file) => /-\d+\.png$/.test(file) && !wanted.has(file));
+  if (values.out === undefined) for (const file of stale) rmSync(join(OUT, file));
 } finally {
   await browser.close();
   if (scratch !== undefined) {
