@@ -46,8 +46,11 @@ async function windowOf(browser: Browser, account: SeededAccount, isSignedIn: bo
   if (!isSignedIn) return page;
   await page.getByLabel('Account name').fill(account.name);
   await page.getByLabel('Passphrase').fill(account.passphrase);
-  await page.getByRole('button', { name: 'Sign in', exact: true }).click();
+  // No pointer, which would stay on some link.
+  await page.keyboard.press('Enter');
   await page.waitForURL(`**/${account.role}`, { timeout: SETTLED_TIMEOUT_MS });
+  // The counts of the menu come with the first click.
+  await page.locator('body').dispatchEvent('click');
   return page;
 }
 
@@ -62,6 +65,11 @@ async function settle(page: Page, path: string): Promise<void> {
     undefined,
     { timeout: SETTLED_TIMEOUT_MS },
   );
+  // A long answer is shown in parts.
+  await page
+    .getByText(/still being read|Looking for what is new/)
+    .first()
+    .waitFor({ state: 'hidden', timeout: SETTLED_TIMEOUT_MS });
 }
 
 /** @throws Error when a page failed, or a picture is too large for a repository */
@@ -76,7 +84,7 @@ async function take(page: Page, shot: Shot, idOf: (account: string) => string): 
       (await page.locator(`main a[href^="${shot.follow}"]`).first().getAttribute('href')) ?? '',
     );
   if (shot.press !== undefined) {
-    await page.getByRole('button', { name: shot.press.button }).click();
+    await page.getByRole('button', { name: shot.press.button }).press('Enter');
     await page.getByText(shot.press.until).waitFor({ timeout: SETTLED_TIMEOUT_MS });
   }
   if ((await page.locator('.failure').count()) > 0)
@@ -86,6 +94,7 @@ async function take(page: Page, shot: Shot, idOf: (account: string) => string): 
     await page.setViewportSize(size);
     // What is drawn is drawn anew for the new width, a moment later.
     await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
+    await page.evaluate(() => scrollTo(0, 0));
     const clip = { x: 0, y: 0, width: size.width, height: HEIGHT_MAX };
     const picture = smallPng(await page.screenshot({ animations: 'disabled', fullPage: true, clip }));
     const name = `${shot.name}-${size.width}.png`;

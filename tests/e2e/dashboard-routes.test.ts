@@ -10,6 +10,7 @@ import type { Visit } from './route-visits.ts';
 import { literals } from './literals.ts';
 import { rolesAtWork } from './roles-at-work.ts';
 import {
+  brokenWords,
   COLOURS,
   DESK,
   faultsInForcedColours,
@@ -59,7 +60,10 @@ let printed = 0;
 beforeAll(async () => {
   world = await ClinicWorld.open(14_400, [...VISITORS, 'north-admin-2']);
   visits = visitsOf(world, await findParameters(windowOf));
-  // Every person goes over her routes; two at a time, as a clinic has more than one screen.
+});
+
+// Every person goes over her routes; two at a time, as a clinic has more than one screen.
+beforeAll(async () => {
   const rounds = [...Map.groupBy(visits, ([, { who }]) => who)];
   const walker = async (): Promise<void> => {
     for (let next = rounds.shift(); next !== undefined; next = rounds.shift()) {
@@ -93,6 +97,7 @@ async function faultsOf(page: Page, isFirst: boolean): Promise<string[]> {
     ...as('failed', await page.locator('.failure').allInnerTexts()),
     ...as('not in a locale file', await literals(page, DATA)),
     ...(await tooWide(page, DESK)),
+    ...as('broken', await brokenWords(page)),
     // On a desk there is nothing more than on a phone but the menu, which is the same on all pages of a person.
     ...(await faultsOfAxe(page, isFirst ? {} : COLOURS)),
     ...as('forced colours', await faultsInForcedColours(page)),

@@ -67,7 +67,7 @@ function assigningAtWork(): void {
     const { press, follow, choose, type, hear } = keyboardOf(page);
     await arrive(page, `/administrator/people/${id('pia-keller')}`);
     // Who approved her is a first administrator, of whom the network knows no name.
-    expect(await page.getByRole('cell', { name: /^You / }).count()).toBe(1);
+    expect(await page.getByRole('cell', { name: say('administrator.who.you'), exact: true }).count()).toBe(1);
     await follow(say('administrator.assign.title'));
     const doctors = page.locator('.choice label');
     await doctors.first().waitFor();
@@ -157,6 +157,7 @@ function auditorAtWork(): void {
     it('saves FHIR audit events in which no patient has a name', async () => {
       const page = await world.inEnglish('ada-nilsen');
       await arrive(page, '/auditor/export');
+      expect(await page.locator('main p[role=status]').innerText()).toMatch(/^([1-9]\d+) of \1 events$/);
       const [download] = await Promise.all([
         page.waitForEvent('download'),
         keyboardOf(page).press(say('auditor.export.fhir')),

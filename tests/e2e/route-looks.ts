@@ -65,6 +65,21 @@ export async function tooWide(page: Page, width: number): Promise<string[]> {
     );
 }
 
+/** Words on the buttons of a table that stand on two lines. */
+export const brokenWords = (page: Page): Promise<string[]> =>
+  page.evaluate(() =>
+    [...document.querySelectorAll('.table .button')].flatMap(({ firstChild: text }) =>
+      text instanceof Text
+        ? [...text.data.matchAll(/\p{L}+/gu)].flatMap(({ 0: word, index }) => {
+            const range = new Range();
+            range.setStart(text, index);
+            range.setEnd(text, index + word.length);
+            return new Set([...range.getClientRects()].map(({ top }) => top)).size > 1 ? [word] : [];
+          })
+        : [],
+    ),
+  );
+
 /** Changes the language of the page as it stands, by its own list, which does not offer the marked one. */
 export async function speak(page: Page, language: 'en' | 'ar' | 'pseudo'): Promise<void> {
   await page.evaluate(async (value) => {

@@ -1,5 +1,6 @@
 import type { PlannedEmergency } from './clinic-plan.ts';
 import type { Stage } from './play-clinic.ts';
+import { CLINIC_PEOPLE } from './clinic-people.ts';
 
 /** The auditor, who vouched for nobody. */
 const REVIEWER = 'ada-nilsen';
@@ -24,9 +25,13 @@ async function optIn({ cast, signal }: Stage, account: string): Promise<number> 
 }
 
 async function playEmergency({ cast, signal }: Stage, planned: PlannedEmergency): Promise<void> {
-  const { reason, text, state } = planned;
+  const { reason, state } = planned;
+  // As the page does: with whom it is about in front, and for the auditor to read too.
+  const about = CLINIC_PEOPLE.find(({ account }) => account === planned.patient);
+  const text = `${about?.family.toUpperCase()}, ${about?.given} (${about?.birthDate}): ${planned.text}`;
+  const readers = [cast.id(REVIEWER)];
   const doctor = cast.client(planned.doctor);
-  const asked = { patient: cast.id(planned.patient), reason, text, lifetimeMs: LIFETIME_MS };
+  const asked = { patient: cast.id(planned.patient), reason, text, readers, lifetimeMs: LIFETIME_MS };
   const { emergency, height } = await doctor.emergencies.request(asked, { signal });
   if (state === 'requested') return;
   await cast.reaches(planned.countersignedBy, height, signal);

@@ -25,7 +25,7 @@ const FILE_BYTES_MAX = 64 * 1024;
 export function Page() {
   const open = useCall('administrator.recoveries', undefined);
   return (
-    <Frame title={t('administrator.recovery.title')} lead={t('administrator.recovery.lead')}>
+    <Frame isWide title={t('administrator.recovery.title')} lead={t('administrator.recovery.lead')}>
       <Start onStarted={open.reload} />
       <Panel title={t('administrator.recovery.open')}>
         <Ready state={open} what={t('administrator.reading')}>

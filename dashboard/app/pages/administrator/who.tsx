@@ -10,17 +10,20 @@ type Somebody = Omit<Known, 'home'> & { home?: string };
 
 const ROLES = ['patient', 'doctor', 'researcher', 'auditor', 'administrator', 'device', 'node'] as const;
 
+const isReader = (id: string): boolean =>
+  session.value.kind === 'signed-in' && session.value.person.id === id;
+
 /** The name, or what can be said instead: "An administrator of north". Words: section `administrator`. */
 export function whoText({ id, name, role, home = '' }: Somebody): string {
   if (name !== '') return name;
-  const now = session.value;
-  if (now.kind === 'signed-in' && now.person.id === id) return t('administrator.who.you');
+  if (isReader(id)) return t('administrator.who.you');
   const what = t(`administrator.who.${ROLES.find((each) => each === role) ?? 'other'}`);
   return home === '' ? what : t('administrator.who.of', { what, home });
 }
 
 /** Who is described has the first letters of the number too: whoever oversees must tell two of them apart. */
 export function Who({ withHome, ...who }: Somebody & { withHome?: boolean }) {
+  if (who.name === '' && isReader(who.id)) return <>{whoText(who)}</>;
   return who.name !== '' ? (
     <>
       <Data>{who.name}</Data>

@@ -17,7 +17,8 @@ export function Page() {
   const [form, setForm] = useState<FilterForm>(emptyForm);
   // Until one is typed: whom the events are about.
   const [patient, setPatient] = useState<string>();
-  const events = useCall('auditor.events', { filter: filterOf(form), shown: 0 });
+  // The newest event knows how many came before it.
+  const events = useCall('auditor.events', { filter: filterOf(form), shown: 1 });
   const make = useAction('auditor.export');
   const [made, setMade] = useState<Made>();
   const file = async (input: Wanted): Promise<Made | undefined> => {

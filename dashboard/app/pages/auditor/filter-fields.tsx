@@ -21,14 +21,6 @@ export function FilterFields(props: { form: FilterForm; onChange: (form: FilterF
           onChange={(groups) => set({ groups })}
           choices={GROUPS.map((group) => ({ value: group, label: t(`auditor.group.${group}`) }))}
         />
-        <TextField
-          name="concerning"
-          type="search"
-          label={t('auditor.filter.concerning')}
-          hint={t('auditor.filter.concerning.hint')}
-          value={form.name === '' ? form.concerning : form.name}
-          onInput={(concerning) => set({ concerning, name: '' })}
-        />
         <SelectField
           name="institution"
           label={t('auditor.filter.institution')}
@@ -47,6 +39,14 @@ export function FilterFields(props: { form: FilterForm; onChange: (form: FilterF
         />
         <DateField name="to" label={t('auditor.filter.to')} value={form.to} onInput={(to) => set({ to })} />
       </div>
+      <TextField
+        name="concerning"
+        type="search"
+        label={t('auditor.filter.concerning')}
+        hint={t('auditor.filter.concerning.hint')}
+        value={form.name === '' ? form.concerning : form.name}
+        onInput={(concerning) => set({ concerning, name: '' })}
+      />
       <PatientSearch onFound={({ id, name }) => set({ concerning: id, name })} />
     </>
   );

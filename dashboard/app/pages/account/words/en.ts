@@ -12,7 +12,7 @@ export const words = {
   'account.number': 'Number of your account',
   'account.card': 'Card for your doctors',
   'account.card.text':
-    'A doctor who scans this code can ask you for access. It holds the number of your account and opens nothing by itself.',
+    'A doctor or a study that scans this code can ask you for access. It holds the number of your account and opens nothing by itself.',
   'account.notify': 'Notifications',
   'account.notify.off':
     'This browser can tell you when something waits for you here. It never says what, or about whom.',

@@ -197,7 +197,7 @@ export const words: Translation<typeof en> = {
   'administrator.slip.lead': 'للطباعة والتسليم في المكتب. لا سر فيها.',
   'administrator.slip.made': 'صدرت في',
   'administrator.slip.active': 'حسابك نشط. الدور: {role}.',
-  'administrator.slip.step.open': 'افتح العنوان المجاور في المتصفح الذي سجلت فيه أو في أي متصفح آخر.',
+  'administrator.slip.step.open': 'افتح العنوان الذي تحت الرمز في أي متصفح.',
   'administrator.slip.step.sign-in': 'سجل الدخول باسم الحساب وعبارة المرور أو بمفتاح المرور.',
   'administrator.slip.step.check': 'قارن رقم الحساب أدناه بالرقم في صفحة حسابك.',
   'administrator.slip.step.recovery': 'جرّب رمز الاستعادة مرة واحدة واحفظه حيث تحفظ جواز سفرك.',

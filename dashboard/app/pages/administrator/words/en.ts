@@ -204,8 +204,7 @@ export const words = {
   'administrator.slip.lead': 'To print and hand out at the desk. There is nothing secret on it.',
   'administrator.slip.made': 'Made on',
   'administrator.slip.active': 'Your account is active. Role: {role}.',
-  'administrator.slip.step.open':
-    'Open the address on the right in the browser in which you registered, or in any other.',
+  'administrator.slip.step.open': 'Open the address under the code, in any browser.',
   'administrator.slip.step.sign-in': 'Sign in with your account name and passphrase, or with your passkey.',
   'administrator.slip.step.check': 'Compare the account number below with the one on your account page.',
   'administrator.slip.step.recovery':
