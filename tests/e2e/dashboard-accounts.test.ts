@@ -73,7 +73,7 @@ describe('an account', () => {
     // Nobody applies twice by going back.
     await page.goBack();
     await heading(page, 'My application').waitFor();
-    expect(await page.getByText(say('account.state.pending')).isVisible()).toBe(true);
+    await page.getByText(say('account.state.pending')).waitFor();
     person = (await page.locator('.copy-code code').innerText()).trim();
     await world.approve(person);
     // The page hears of the block by itself.

@@ -139,7 +139,7 @@ describe('an emergency at night, with one node dead', () => {
     await page.getByText(REASON).waitFor();
     await press(page, say('administrator.emergency.justified'));
     await press(page.getByRole('dialog'), 'Justified');
-    await page.getByText(/^Justified, says/).waitFor();
+    await page.getByText(/^Justified\. Reviewed by/).waitFor();
     const own = await time.window('north');
     await enter(own, 'maria', 'patient');
     await arrive(own, '/patient/emergency');
