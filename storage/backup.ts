@@ -8,6 +8,8 @@ import { pathToFileURL } from 'node:url';
 import { gatherChain } from './chain.ts';
 import { syncDirectory } from './durable-file.ts';
 import type { StoredBlock } from './ledger-store.ts';
+import { copyRows, isWholeCopy } from './row-copy.ts';
+import type { CopyStep } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
 const BLOCK_NAME = /^[0-9a-f]{64}$/;
@@ -24,51 +26,59 @@ export interface BlockCount {
 }
 
 /**
- * A whole copy of a database that another process may be writing: one moment of it, without its log. That of a ledger has its
- * blocks in it too.
- * @throws StorageError `read-failed`, `write-failed`
+ * A whole copy of a small database that another process may be writing: one moment of it, without its log.
+ * @throws StorageError `write-failed`
  */
-export async function copyDatabase(
-  from: string,
-  to: string,
-  {
-    signal,
-    onHeight,
-  }: {
-    readonly signal?: AbortSignal | undefined;
-    readonly onHeight?: (height: number, last: number) => void;
-  } = {},
-): Promise<void> {
+export async function copyDatabase(from: string, to: string): Promise<void> {
   await mkdir(dirname(to), { recursive: true, mode: 0o700 });
-  let database: DatabaseSync;
   try {
-    database = new DatabaseSync(from, { readOnly: true, timeout: 10_000 });
-  } catch (cause) {
-    throw new StorageError('read-failed', { cause });
-  }
-  try {
+    using database = new DatabaseSync(from, { readOnly: true, timeout: 10_000 });
     database.prepare('VACUUM INTO ?').run(to);
-    const copy = new DatabaseSync(to);
-    try {
-      for (const [height, last] of gatherChain(copy, from)) {
-        onHeight?.(height, last);
-        if (height % BLOCKS_AT_ONCE === 0) await setImmediate();
-        signal?.throwIfAborted();
-      }
-    } finally {
-      copy.close();
-    }
     await chmod(to, 0o600);
     await syncFile(to);
   } catch (cause) {
-    signal?.throwIfAborted();
     throw new StorageError('write-failed', { cause });
-  } finally {
-    database.close();
   }
 }
 
-/** The highest block of a copy that `copyDatabase` made: read where it lies, whatever its size, and nothing is left beside it. */
+interface LedgerCopyOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly onRows?: (step: CopyStep) => void;
+  readonly onHeight?: (height: number, last: number) => void;
+  readonly stepBytes?: number | undefined;
+}
+
+/**
+ * The same of a ledger, with its blocks in it too. A copy that was broken off goes on: with the blocks of its moment once it has
+ * all rows of that, and among the rows if the ledger has not changed.
+ * @throws StorageError `write-failed`
+ */
+export async function copyLedger(
+  from: string,
+  to: string,
+  { signal, onRows, onHeight, stepBytes }: LedgerCopyOptions = {},
+): Promise<void> {
+  await mkdir(dirname(to), { recursive: true, mode: 0o700 });
+  try {
+    for (const step of isWholeCopy(to) ? [] : copyRows(from, to, stepBytes)) {
+      onRows?.(step);
+      await setImmediate();
+      signal?.throwIfAborted();
+    }
+    using copy = new DatabaseSync(to);
+    copy.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON');
+    for (const [height, last] of gatherChain(copy, from, stepBytes)) {
+      onHeight?.(height, last);
+      if (height % BLOCKS_AT_ONCE === 0) await setImmediate();
+      signal?.throwIfAborted();
+    }
+  } catch (cause) {
+    signal?.throwIfAborted();
+    throw new StorageError('write-failed', { cause });
+  }
+}
+
+/** The highest block of a copy that `copyLedger` made: read where it lies, whatever its size, and nothing is left beside it. */
 export function readLedgerHead(file: string): StoredBlock | undefined {
   const address = pathToFileURL(file);
   address.searchParams.set('immutable', '1');

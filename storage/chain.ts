@@ -4,6 +4,8 @@ import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite';
 import { ChainFile } from './chain-file.ts';
 import type { ChainEntry } from './chain-file.ts';
 import { syncDirectoryNow } from './durable-file.ts';
+import { BLOCKS_PER_WRITE } from './ledger-schema.ts';
+import { STEP_BYTES } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
 /**
@@ -69,15 +71,7 @@ export class Chain {
         };
   }
 
-  /** The blocks of the file that were there before a leap, in order. */
-  *beforeLeap(): Generator<ChainEntry> {
-    const next = this.#prepare('SELECT * FROM positions WHERE height > ? AND height < ? ORDER BY height');
-    const end = this.#highestRow();
-    for (let row = next.get(0, end); row !== undefined; row = next.get(Number(row['height']), end))
-      yield this.#read(Number(row['height']), Number(row['position']));
-  }
-
-  /** The other blocks of the file after a height, from the oldest to the newest. */
+  /** The blocks of the file after a height and after any leap, from the oldest to the newest. */
   *inFile(after = 0): Generator<ChainEntry> {
     const { last } = this.#prepare('SELECT coalesce(max(height), 0) AS last FROM blocks').get() ?? {};
     for (let height = Math.max(after, Number(last)) + 1; height <= this.#height; height += 1) {
@@ -175,28 +169,49 @@ export class Chain {
 
 /**
  * Takes the blocks that lie in a file beside the database `from` into `copy`, a copy of it that nobody else has open: then it
- * is whole by itself. Says after each block which it was, and which is the last.
+ * is whole by itself. A position goes when its block has come, so what was broken off goes on. Says after each block which it
+ * was, and which is the last.
  */
-export function* gatherChain(copy: DatabaseSync, from: string): Generator<[height: number, last: number]> {
-  const isLedger = copy.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'chain_file'").get();
-  if (isLedger === undefined || copy.prepare('SELECT 1 FROM chain_file').get() === undefined) return;
+export function* gatherChain(
+  copy: DatabaseSync,
+  from: string,
+  stepBytes = STEP_BYTES,
+): Generator<[height: number, last: number]> {
+  const hasFile = copy.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'chain_file'").get();
+  if (hasFile === undefined || copy.prepare('SELECT 1 FROM chain_file').get() === undefined) return;
+  const highest = (table: string): number =>
+    Number(copy.prepare(`SELECT max(height) AS height FROM ${table}`).get()?.['height']);
   const chain = new Chain(copy, from, 'read');
   try {
-    // Nobody needs the copy before it is whole.
-    copy.exec('PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN');
-    const block = copy.prepare('INSERT INTO blocks VALUES (?, ?, ?)');
-    const changes = copy.prepare('INSERT INTO changes VALUES (?, ?)');
-    // What they changed is in the state that was leapt to.
-    for (const entry of chain.beforeLeap()) {
-      block.run(entry.height, entry.block, entry.certificate);
-      yield [entry.height, chain.height];
+    const known = highest('positions');
+    // The file may have gone far since the rows were copied: only those of so many blocks are made again at a start.
+    const last = Math.min(chain.height, Math.max(known, highest('blocks')) + BLOCKS_PER_WRITE - 1);
+    const next = copy.prepare('SELECT min(height) AS height FROM positions');
+    const [block, changes, gone] = [
+      copy.prepare('INSERT INTO blocks VALUES (?, ?, ?)'),
+      copy.prepare('INSERT INTO changes VALUES (?, ?)'),
+      copy.prepare('DELETE FROM positions WHERE height = ?'),
+    ] as const;
+    copy.exec('BEGIN');
+    for (let bytes = 0, reached = highest('blocks'); ;) {
+      const height = Number(next.get()?.['height'] ?? reached + 1);
+      if (height > last) break;
+      const entry = chain.at(height);
+      if (entry === undefined || height > reached + 1) throw damaged(Math.min(height, reached + 1));
+      block.run(height, entry.block, entry.certificate);
+      // What those before a leap changed is in the state that was leapt to.
+      if (height > reached && entry.changes.length > 0) changes.run(height, entry.changes);
+      gone.run(height);
+      reached = Math.max(reached, height);
+      bytes += entry.block.length + entry.certificate.length + entry.changes.length;
+      // The newest position stays until the end: the blocks without one are found behind it.
+      if (bytes >= stepBytes && height < known) {
+        copy.exec('COMMIT; BEGIN');
+        bytes = 0;
+      }
+      yield [height, last];
     }
-    for (const entry of chain.inFile()) {
-      block.run(entry.height, entry.block, entry.certificate);
-      if (entry.changes.length > 0) changes.run(entry.height, entry.changes);
-      yield [entry.height, chain.height];
-    }
-    copy.exec('DELETE FROM positions; DELETE FROM chain_file; COMMIT');
+    copy.exec('DELETE FROM chain_file; COMMIT');
   } finally {
     chain.close();
   }

@@ -3,6 +3,7 @@ export { hasBlockFile } from './block-file.ts';
 export {
   copyBlocks,
   copyDatabase,
+  copyLedger,
   countBlocks,
   damageOf,
   digestOf,
@@ -10,6 +11,7 @@ export {
   readLedgerHead,
 } from './backup.ts';
 export type { BlockCount, CopyOptions } from './backup.ts';
+export { compactDatabase } from './compaction.ts';
 export { syncDirectoryNow } from './durable-file.ts';
 export { holderOf, lockDirectory } from './directory-lock.ts';
 export { DISK_RESERVE_BYTES, DiskSpace } from './disk-space.ts';
@@ -17,12 +19,13 @@ export { BLOCK_BYTES_MAX, DurableBlockstore, openBlockstore } from './durable-bl
 export type { DurableBlockstore as BlockStore } from './durable-blockstore.ts';
 export { JOURNAL_RECORD_BYTES_MAX, openJournal } from './journal.ts';
 export type { Journal, JournalDisk } from './journal.ts';
-export { LEDGER_SCHEMA_VERSION } from './ledger-schema.ts';
+export { COMPACTED_FILE, DATABASE_FILE, LEDGER_SCHEMA_VERSION } from './ledger-schema.ts';
 export { openLedgerStore } from './ledger-store.ts';
 export type { LedgerCommit, LedgerStore, StoredBlock } from './ledger-store.ts';
 export { placement } from './placement.ts';
+export { isWholeCopy } from './row-copy.ts';
 export type { PrivateRow } from './row-log.ts';
-export { openStatePages } from './state-pages.ts';
+export { openStatePages, PAGES_FILE } from './state-pages.ts';
 export type { StatePages } from './state-pages.ts';
 export type { StateRow } from './state-rows.ts';
 export { SubmissionLog } from './submission-log.ts';

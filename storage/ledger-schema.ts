@@ -1,6 +1,12 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { StorageError } from './storage-error.ts';
 
+export const DATABASE_FILE = 'ledger.sqlite';
+/** The same rows without free pages, until they are all there. */
+export const COMPACTED_FILE = 'compacted.sqlite';
+/** Blocks after which their positions, and rows that nobody waits for, are written: what one block makes the next mostly replaces. */
+export const BLOCKS_PER_WRITE = 16;
+
 /** Rows are small and lie all over the file by their hashes, so each costs a page: pages are small. */
 export const PAGE_BYTES = 1024;
 /** Of a database whose pages are made smaller: some seconds. A larger one keeps them. */

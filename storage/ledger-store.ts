@@ -6,8 +6,16 @@ import { Chain } from './chain.ts';
 import type { ChainEntry } from './chain-file.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { ComingState } from './coming-state.ts';
-import { migrate, PAGE_BYTES, repage } from './ledger-schema.ts';
+import {
+  BLOCKS_PER_WRITE,
+  COMPACTED_FILE,
+  DATABASE_FILE,
+  migrate,
+  PAGE_BYTES,
+  repage,
+} from './ledger-schema.ts';
 import { PrivateRows } from './private-rows.ts';
+import { removeCopy } from './row-copy.ts';
 import { decodeRows, encodeRows } from './row-log.ts';
 import type { PrivateRow } from './row-log.ts';
 import { SharedSync } from './shared-sync.ts';
@@ -17,10 +25,7 @@ import { STATE_ROOM, StateRows } from './state-rows.ts';
 import type { StateRow } from './state-rows.ts';
 import { StorageError } from './storage-error.ts';
 
-const DATABASE_FILE = 'ledger.sqlite';
 const BUSY_TIMEOUT_MS = 5_000;
-/** Blocks after which their positions, and rows that nobody waits for, are written: what one block makes the next mostly replaces. */
-const BLOCKS_PER_WRITE = 16;
 /** With a block lies as well where its transactions are, for `findTransaction`: hash -> u32 height | u32 position. */
 const PLACES = 'transaction-places';
 
@@ -363,6 +368,8 @@ const placesOf = (height: number, transactions: readonly Uint8Array[]): PrivateR
  */
 export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): LedgerStore {
   mkdirSync(directory, { recursive: true });
+  // A compaction that was broken off is of no use from here on, and would keep rows that are erased.
+  removeCopy(join(directory, COMPACTED_FILE));
   // Whoever opens or closes it beside this process, a backup or a check, holds it alone for a moment.
   const file = join(directory, DATABASE_FILE);
   const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });

@@ -5,7 +5,16 @@ import { toHex } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
 import { chainIdOf } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
-import { copyBlocks, copyDatabase, digestOf, dropErased, readLedgerHead, syncDirectoryNow } from '#storage';
+import {
+  copyBlocks,
+  copyDatabase,
+  copyLedger,
+  digestOf,
+  dropErased,
+  isWholeCopy,
+  readLedgerHead,
+  syncDirectoryNow,
+} from '#storage';
 import type { CopyOptions } from '#storage';
 import { dataLayout } from '../config.ts';
 import { UsageError } from './command.ts';
@@ -15,6 +24,10 @@ import type { LongWork } from './progress-line.ts';
 const FORMAT = 'phr-mesh-backup';
 const LIST = 'backup.json';
 const LIST_BYTES_MAX = 64 * 1024;
+/** In a backup that is not whole yet: of which ledger, and since when. */
+const BEGUN = 'begun.json';
+/** Who comes back later than this expects a backup of today. */
+const MOMENT_MS_MAX = 24 * 3_600_000;
 export const DATABASES = { ledger: 'ledger/ledger.sqlite', accounts: 'accounts/accounts.sqlite' } as const;
 export const BLOCKS = 'blocks';
 
@@ -35,6 +48,7 @@ const listSchema = z.strictObject({
   accounts: z.nullable(fileSchema),
   blocks: z.strictObject({ count: z.int(), bytes: z.int() }),
 });
+const begunSchema = z.object({ ledger: z.string(), atMs: z.int() });
 /** What a backup holds, as it says of itself. */
 export type BackupList = z.infer<typeof listSchema>;
 
@@ -54,7 +68,8 @@ export const partOf = (directory: string): string => `${directory}.part`;
 /**
  * Writes a backup of a node that runs or is stopped into a directory that is not there yet: ledger, accounts, blocks. Not
  * the journal, which must never be put back: a node that lost it keeps silent until the network is past what it may have
- * signed. Not the node's key either. One that was broken off goes on with the blocks that it has.
+ * signed. Not the node's key either. One that was broken off goes on with what it has, and is of the moment at which its
+ * ledger was read.
  */
 export async function createBackup(
   init: {
@@ -65,6 +80,8 @@ export async function createBackup(
     nowMs: number;
     /** A backup on the same disk, whose blocks take no room again. */
     earlier?: string;
+    /** Of the ledger, that become durable at a time. */
+    stepBytes?: number;
   },
   work: LongWork = {},
 ): Promise<BackupList> {
@@ -74,16 +91,17 @@ export async function createBackup(
     throw new UsageError(`${directory} is there already: a backup is written into a new directory`);
   if (!existsSync(join(layout.ledger, 'ledger.sqlite'))) throw new UsageError('the node has no ledger yet');
   const part = partOf(directory);
-  for (const path of Object.values(DATABASES))
-    rmSync(dirname(join(part, path)), { recursive: true, force: true });
   mkdirSync(part, { recursive: true, mode: 0o700 });
   const ledger = join(part, DATABASES.ledger);
+  const createdAtMs = momentOf(part, layout.ledger, init.nowMs);
   const { signal, show } = work;
-  show?.(() => 'ledger: one moment of its database');
-  await copyDatabase(join(layout.ledger, 'ledger.sqlite'), ledger, {
+  await copyLedger(join(layout.ledger, 'ledger.sqlite'), ledger, {
     signal,
+    stepBytes: init.stepBytes,
+    onRows: ({ bytes, total }) => show?.(() => progressLine(bytes, total, 'rows of the ledger')),
     onHeight: (height, last) => show?.(() => `ledger: block ${height} of ${last}`),
   });
+  rmSync(dirname(join(part, DATABASES.accounts)), { recursive: true, force: true });
   const hasAccounts = existsSync(layout.accounts);
   if (hasAccounts) await copyDatabase(layout.accounts, join(part, DATABASES.accounts));
   // After the ledger, so that what it names is among the blocks.
@@ -98,7 +116,7 @@ export async function createBackup(
     network: genesis.name,
     chainId: toHex(chainIdOf(genesis)),
     name: init.name,
-    createdAtMs: init.nowMs,
+    createdAtMs,
     ...headOf(ledger),
     ledger: await digestOf(ledger, {
       signal,
@@ -110,10 +128,30 @@ export async function createBackup(
   // Last, and on the disk: what has its name is whole.
   const text = `${JSON.stringify(list, undefined, 2)}\n`;
   writeFileSync(join(part, LIST), text, { mode: 0o600, flush: true });
+  rmSync(join(part, BEGUN));
   syncDirectoryNow(part);
   renameSync(part, directory);
   syncDirectoryNow(dirname(directory));
   return list;
+}
+
+/** When the ledger in `part` was read, or will be. What a run left of another ledger, or long ago, is dropped. */
+function momentOf(part: string, source: string, nowMs: number): number {
+  const [note, copy] = [join(part, BEGUN), join(part, DATABASES.ledger)];
+  // A restore puts another directory there, with another file of blocks.
+  const { ino, birthtimeMs } = statSync(source);
+  const ledger = `${source} ${ino} ${birthtimeMs}`;
+  try {
+    const begun = begunSchema.parse(JSON.parse(readFileSync(note, 'utf8')));
+    if (begun.ledger !== ledger) throw new Error('of another ledger');
+    if (isWholeCopy(copy) && Math.abs(nowMs - begun.atMs) <= MOMENT_MS_MAX) return begun.atMs;
+    // Among its rows, a copy goes on only if they are those of now.
+    if (isWholeCopy(copy)) throw new Error('too old');
+  } catch {
+    rmSync(dirname(copy), { recursive: true, force: true });
+  }
+  writeFileSync(note, JSON.stringify({ ledger, atMs: nowMs }), { mode: 0o600, flush: true });
+  return nowMs;
 }
 
 function headOf(ledger: string): { height: number; hash: string; stateRoot: string } {

@@ -29,24 +29,22 @@ async function create(args: CommandArgs): Promise<ExitCode> {
   const earlier = values['since'];
   if (typeof earlier === 'string') readBackupList(resolve(io.cwd, earlier));
   const init = { dataDir, directory, name, genesis, nowMs: Date.now() };
-  const list = await showing(io, flagOption(values, 'json'), async (work) => {
-    try {
-      return await createBackup(
-        { ...init, ...(typeof earlier === 'string' ? { earlier: resolve(io.cwd, earlier) } : {}) },
-        work,
+  const since = typeof earlier === 'string' ? { earlier: resolve(io.cwd, earlier) } : {};
+  const list = await showing(io, flagOption(values, 'json'), (work) =>
+    createBackup({ ...init, ...since }, work),
+  ).catch((error: unknown) => {
+    if (existsSync(partOf(directory)))
+      io.err(
+        `not whole: what was copied lies in ${partOf(directory)}, and the same command goes on with it\n`,
       );
-    } catch (error) {
-      if (existsSync(partOf(directory)))
-        io.err(
-          `not whole: what was copied lies in ${partOf(directory)}, and the same command goes on with it\n`,
-        );
-      throw error;
-    }
+    throw error;
   });
   noteBackup(dataDir, lineOf(list, null));
   if (flagOption(values, 'json')) io.out(`${JSON.stringify(summaryOf(list))}\n`);
   else {
     io.out(`backup of ${list.name} at height ${list.height}: ${bytesOf(list)} bytes\n`);
+    if (list.createdAtMs !== init.nowMs)
+      io.out(`its ledger is that of ${new Date(list.createdAtMs).toISOString()}, when it was begun\n`);
     io.out(`${list.blocks.count} encrypted blocks; not the journal, and not the node's key\n`);
   }
   return EXIT.ok;
@@ -131,7 +129,7 @@ A backup holds ledger, accounts (the wrapped keys of the people who sign in here
 blocks. It does not hold the journal: votes must never be put back, and a node without its journal keeps silent until the
 network is past what it may have signed. It does not hold the node's key: back that up by itself, elsewhere. What is
 erased later stays in backups that were made before: delete them in time. What was broken off goes on with the same
-command.
+command; create keeps the moment of the ledger at which it began, for a day.
 
   create   of a node that runs or is stopped, into a directory that is not there yet
   verify   puts the copy into a directory of its own and checks it there: files, chain, blocks with their certificates,

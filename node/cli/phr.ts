@@ -7,6 +7,7 @@ import { runCommandLine } from './command-line.ts';
 import type { CommandLine } from './command-line.ts';
 import { EXIT } from './command.ts';
 import type { CliIo, ExitCode } from './command.ts';
+import { compactCommand } from './compact.ts';
 import { configCommand } from './config.ts';
 import { dashboardCommand } from './dashboard.ts';
 import { devnetCommand } from './devnet.ts';
@@ -61,6 +62,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
       configCommand,
       doctorCommand,
       backupCommand,
+      compactCommand,
       auditCommand,
       emergencyCommand,
       importCommand,

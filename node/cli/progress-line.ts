@@ -4,9 +4,11 @@ import { REDRAW } from './terminal-text.ts';
 const WIDTH = 24;
 const REDRAW_MS = 100;
 
+export const megabytesOf = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
+
 /** One line such as `[#####-------------------]  21 %  12.5 MB  340 records`. */
 export function progressLine(done: number, total: number | undefined, counts: string): string {
-  const megabytes = `${(done / 1e6).toFixed(1)} MB`;
+  const megabytes = megabytesOf(done);
   if (total === undefined || total === 0) return `${megabytes}  ${counts}`;
   const share = Math.min(1, done / total);
   const filled = Math.round(share * WIDTH);

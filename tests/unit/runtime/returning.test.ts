@@ -6,7 +6,7 @@ import { decodeCertificate, encodeCertificate } from '#consensus';
 import { hashTransaction } from '#consensus/ledger';
 import { answerPast, readPast, StateKeeper } from '#node/runtime';
 import { createNodeServices } from '#node/services';
-import { copyDatabase } from '#storage';
+import { copyLedger } from '#storage';
 import { INSTITUTIONS, node } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { decodeWire, encodeWire } from '../../../node/runtime/consensus-wire.ts';
@@ -121,7 +121,7 @@ describe('a member that was away for long', () => {
     await until(() => past.isWhole);
     const backup = scratchDirectory();
     await chain.store.allSynced();
-    await copyDatabase(join(chain.directory, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
+    await copyLedger(join(chain.directory, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
     chain.store.close();
     await expectWhole(new Chain(backup));
   });

@@ -6,7 +6,7 @@ import { sha256, toHex, utf8 } from '#crypto';
 import { LedgerState } from '#consensus/ledger';
 import type { StateChange } from '#consensus/ledger';
 import { StateKeeper } from '#node/runtime';
-import { copyDatabase, openLedgerStore } from '#storage';
+import { copyLedger, openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
@@ -107,7 +107,7 @@ it('a store of the first release gets its pages, and goes on where it was killed
   for (let height = 1; height <= BLOCKS; height++) commit(store, height);
   store.close();
   // A copy has its blocks in the database, as the first release had them.
-  await copyDatabase(join(newer, 'ledger.sqlite'), join(directory, 'ledger.sqlite'));
+  await copyLedger(join(newer, 'ledger.sqlite'), join(directory, 'ledger.sqlite'));
   const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
   old.exec(`DELETE FROM changes WHERE height < ${BLOCKS}`);
   const insert = old.prepare('INSERT INTO state VALUES (?, ?)');

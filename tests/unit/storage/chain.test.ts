@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
 import { sha256, uint32, utf8 } from '#crypto';
-import { copyDatabase, openLedgerStore, readLedgerHead } from '#storage';
+import { copyLedger, openLedgerStore, readLedgerHead } from '#storage';
 import type { LedgerStore } from '#storage';
 import { ChainFile } from '../../../storage/chain-file.ts';
 import { scratchDirectory } from './scratch-directory.ts';
@@ -130,20 +130,20 @@ describe('a ledger', () => {
     const store = openLedgerStore(running);
     for (let height = 1; height <= 20; height += 1) commit(store, height);
     const [backup, placed] = [scratchDirectory(), scratchDirectory()];
-    await copyDatabase(join(running, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
+    await copyLedger(join(running, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
     store.close();
     expect(readLedgerHead(join(backup, 'ledger.sqlite'))).toEqual(blockOf(20));
     expect(readdirSync(backup)).toEqual(['ledger.sqlite']);
-    await copyDatabase(join(backup, 'ledger.sqlite'), join(placed, 'ledger.sqlite'));
+    await copyLedger(join(backup, 'ledger.sqlite'), join(placed, 'ledger.sqlite'));
     expectChain(placed, 20);
     // Some blocks lie in the database now, others beside it.
-    await copyDatabase(join(placed, 'ledger.sqlite'), join(scratchDirectory(), 'ledger.sqlite'));
+    await copyLedger(join(placed, 'ledger.sqlite'), join(scratchDirectory(), 'ledger.sqlite'));
     expectChain(placed, 21);
   });
 
   it('of the version before is taken over, with its blocks in the database', async () => {
     const directory = scratchDirectory();
-    await copyDatabase(join(crashed().directory, 'ledger.sqlite'), join(directory, 'ledger.sqlite'));
+    await copyLedger(join(crashed().directory, 'ledger.sqlite'), join(directory, 'ledger.sqlite'));
     const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
     old.exec(
       'DROP TABLE chain_file; DROP TABLE positions; DROP TABLE coming; DROP TABLE base; PRAGMA user_version = 2',

@@ -1,0 +1,113 @@
+import { closeSync, existsSync, openSync, rmSync, statSync } from 'node:fs';
+import { DatabaseSync } from 'node:sqlite';
+import type { SQLInputValue } from 'node:sqlite';
+import { pathToFileURL } from 'node:url';
+import { PAGE_BYTES } from './ledger-schema.ts';
+
+/** What becomes durable at a time, about: a break loses no more. */
+export const STEP_BYTES = 8 * 1024 * 1024;
+/** One row may be a block of megabytes, the next thousand empty ones. */
+const STEP_ROWS_MAX = 16_384;
+const BUSY_TIMEOUT_MS = 10_000;
+/** A copy has this table until it is whole, with the stamp of what is copied. */
+const COPYING = 'copying';
+
+/** Bytes of the copy so far, and those of the pages that the source has in use: the copy gets no larger, or hardly. */
+export interface CopyStep {
+  readonly bytes: number;
+  readonly total: number;
+}
+
+/**
+ * Copies one moment of a ledger's database, which another process may be writing, row by row and so without its free pages.
+ * `VACUUM INTO` does that in one step, of which nothing is left after a break (https://www.sqlite.org/lang_vacuum.html). This
+ * goes on where it was, also after a kill, if the source has not changed since; else it begins anew.
+ */
+export function* copyRows(from: string, to: string, stepBytes = STEP_BYTES): Generator<CopyStep> {
+  if (!(yield* goOn(from, to, stepBytes))) {
+    removeCopy(to);
+    yield* goOn(from, to, stepBytes);
+  }
+}
+
+/** Whether `copyRows` came to its end there. */
+export function isWholeCopy(file: string): boolean {
+  if (!existsSync(file)) return false;
+  using copy = new DatabaseSync(file);
+  return numberOf(copy, 'user_version') > 0;
+}
+
+/** The journal first: beside a new file of the name it would be played back into that. */
+export function removeCopy(file: string): void {
+  for (const path of [`${file}-journal`, file]) rmSync(path, { force: true });
+}
+
+/** @returns false when what lies there is of another moment */
+function* goOn(from: string, to: string, stepBytes: number): Generator<CopyStep, boolean> {
+  closeSync(openSync(to, 'a', 0o600));
+  using copy = new DatabaseSync(to, { timeout: BUSY_TIMEOUT_MS });
+  copy.exec(`PRAGMA page_size = ${PAGE_BYTES}; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON`);
+  if (numberOf(copy, 'user_version') > 0) return false;
+  copy.prepare('ATTACH ? AS source').run(`${pathToFileURL(from).href}?mode=ro`);
+  const tables = copy.prepare("SELECT name, sql FROM source.sqlite_schema WHERE type = 'table'").all();
+  const isNew = numberOf(copy, 'page_count') === 0;
+  if (isNew) {
+    const all = tables.map(({ sql }) => `${String(sql)};`).join('');
+    copy.exec(`BEGIN; ${all} CREATE TABLE ${COPYING} (stamp TEXT); COMMIT`);
+  }
+  // A read that is under way keeps its moment through every commit (https://www.sqlite.org/lang_transaction.html).
+  const moment = copy.prepare('SELECT 1 FROM source.sqlite_schema').iterate();
+  moment.next();
+  const stamp = stampOf(from);
+  if (isNew) copy.prepare(`INSERT INTO ${COPYING} VALUES (?)`).run(stamp);
+  else if (copy.prepare(`SELECT 1 FROM ${COPYING} WHERE stamp = ?`).get(stamp) === undefined) return false;
+  const used = numberOf(copy, 'source.page_count') - numberOf(copy, 'source.freelist_count');
+  const total = used * numberOf(copy, 'source.page_size');
+  for (const { name } of tables)
+    for (const bytes of copyTable(copy, String(name), stepBytes)) yield { bytes, total };
+  const version = numberOf(copy, 'source.user_version');
+  moment.return?.();
+  copy.exec(`BEGIN; DROP TABLE ${COPYING}; PRAGMA main.user_version = ${version}; COMMIT`);
+  return true;
+}
+
+/** In order of key, behind the last row that the copy has. Says after each step how large the copy is. */
+function* copyTable(copy: DatabaseSync, table: string, stepBytes: number): Generator<number> {
+  const keys = copy
+    .prepare("SELECT name FROM pragma_table_info(?, 'main') WHERE pk > 0 ORDER BY pk")
+    .all(table);
+  const insert = `INSERT INTO main.${table} SELECT * FROM source.${table}`;
+  if (keys.length === 0) {
+    // Those of one row.
+    copy.exec(`BEGIN; DELETE FROM main.${table}; ${insert}; COMMIT`);
+    return;
+  }
+  const names = keys.map(({ name }) => String(name));
+  const key = names.join(', ');
+  const last = copy.prepare(
+    `SELECT ${key} FROM main.${table} ORDER BY ${names.join(' DESC, ')} DESC LIMIT 1`,
+  );
+  const behind = `WHERE (${key}) > (${names.map(() => '?').join(', ')})`;
+  const size = (): number => numberOf(copy, 'page_count') * PAGE_BYTES;
+  for (let rows = 1, isOver = false; !isOver;) {
+    const before = size();
+    const after: SQLInputValue[] = Object.values(last.get() ?? {});
+    const some = copy.prepare(`${insert} ${after.length > 0 ? behind : ''} ORDER BY ${key} LIMIT ${rows}`);
+    copy.exec('BEGIN');
+    isOver = some.run(...after).changes < rows;
+    copy.exec('COMMIT');
+    const fitting = Math.ceil((rows * stepBytes) / Math.max(1, size() - before));
+    rows = Math.min(fitting, 16 * rows, STEP_ROWS_MAX);
+    yield size();
+  }
+}
+
+/** The same text for the same contents. Null while a log has a part of them: then nothing tells. */
+function stampOf(file: string): string | null {
+  if ((statSync(`${file}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0) return null;
+  const { dev, ino, size, mtimeNs } = statSync(file, { bigint: true });
+  return `${dev} ${ino} ${size} ${mtimeNs}`;
+}
+
+const numberOf = (database: DatabaseSync, pragma: string): number =>
+  Number(Object.values(database.prepare(`PRAGMA ${pragma}`).get() ?? {})[0]);
