@@ -1,8 +1,10 @@
 import { openAttached } from '#node/client';
-import type { AttachedFiles, OpenedRecord } from '#node/client';
+import type { AttachedFiles } from '#node/client';
 import { bundleOf, INLINE_BYTES_MAX } from '#node/records';
 import type { ExportEntry, ExportFile } from '#node/records';
 import { UsageError } from './command.ts';
+import { piecesOf } from './export-records.ts';
+import type { ExportedRecord } from './export-records.ts';
 import type { ExportRun } from './export-run.ts';
 import { TAR_END, tarHeader, tarPadding } from './tar-archive.ts';
 
@@ -25,7 +27,7 @@ export interface FileCounts {
 
 type Entries = AsyncIterable<ExportEntry> | Iterable<ExportEntry>;
 /** The records that name files, once the entries have been gone through. */
-type Naming = () => readonly OpenedRecord[];
+type Naming = () => readonly ExportedRecord[];
 
 const countsOf = ({ found, bytes, missing }: AttachedFiles): FileCounts => ({
   files: found.length,
@@ -54,8 +56,8 @@ export async function writeBundleWithFiles(
         `the attached files have ${megabytes} MB, too much for one JSON file: take --format archive`,
       );
     }
-    for (const { url, stored } of attached.found)
-      yield { fullUrl: url, contentType: stored.mediaType, pieces: () => stored.pieces() };
+    for (const one of attached.found)
+      yield { fullUrl: one.url, contentType: one.stored.mediaType, pieces: () => piecesOf(run, one) };
   }
   for await (const part of bundleOf(all(), { timeMs: run.timeMs })) run.write(part);
   return counts;
@@ -78,7 +80,7 @@ export async function writeArchive(run: ExportRun, entries: Entries, naming: Nam
   for (const { file, stored } of attached.found) {
     const path = `files/${file}${EXTENSIONS[stored.mediaType] ?? ''}`;
     run.write(tarHeader({ path, size: stored.size, timeMs }));
-    for await (const piece of stored.pieces()) run.write(piece);
+    for await (const piece of piecesOf(run, { file, stored })) run.write(piece);
     run.write(tarPadding(stored.size));
   }
   run.write(TAR_END);

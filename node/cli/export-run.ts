@@ -1,27 +1,27 @@
-import { closeSync, existsSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { equalBytes, toHex } from '#crypto';
-import { readGrant, REPORT_RECORDS_MAX, stateKeys } from '#consensus/ledger';
+import { readGrant, stateKeys } from '#consensus/ledger';
 import {
   auditEventsOf,
   bundleOf,
-  CATEGORIES,
   consentOf,
   encodeResource,
-  encodeSummary,
-  exportEntriesOf,
   exportForResearch,
   ndjsonOf,
   parseResource,
-  summaryRecord,
 } from '#node/records';
 import type { ExportEntry, ResearchReport, Resource } from '#node/records';
-import { accountPatient, filesIn, recordedBy } from '#node/client';
-import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#node/client';
+import { filesIn, recordedBy } from '#node/client';
+import type { CallOptions, PhrClient } from '#node/client';
 import { UsageError } from './command.ts';
 import { writeBulkFolder } from './export-bulk.ts';
 import { writeArchive, writeBundleWithFiles } from './export-files.ts';
 import type { FileCounts } from './export-files.ts';
+import { entriesOf, hitsOf, recordsOf } from './export-records.ts';
+import type { ExportedRecord } from './export-records.ts';
+import type { ExportSpool } from './export-spool.ts';
+import { summaryOf } from './export-summary.ts';
 
 export const EXPORT_FORMATS = [
   'bundle',
@@ -34,9 +34,6 @@ export const EXPORT_FORMATS = [
 ] as const;
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 
-/** As many as one line of the patient's audit list names: she gets no more lines for it. */
-const OPENED_AT_ONCE = REPORT_RECORDS_MAX;
-
 export interface ExportRun {
   readonly client: PhrClient;
   readonly format: ExportFormat;
@@ -47,6 +44,7 @@ export interface ExportRun {
   readonly months?: readonly string[];
   readonly timeMs: number;
   readonly options: CallOptions;
+  readonly spool: ExportSpool;
   /** At the end, or over what was written at a position. */
   readonly write: (bytes: Uint8Array, position?: number) => void;
   /** Of bulk data, which has a file for each type. */
@@ -71,11 +69,15 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
   const hits = await hitsOf(run);
   const counts = { records: 0, consents: 0, auditEvents: 0 };
   const hasFiles = run.format === 'everything' || run.format === 'archive';
-  const naming: OpenedRecord[] = [];
-  const entries = entriesIn(run, hits, (record) => {
-    counts.records += 1;
-    if (hasFiles && filesIn([record]).length > 0) naming.push(record);
-  });
+  const naming: ExportedRecord[] = [];
+  async function* records(): AsyncGenerator<ExportedRecord> {
+    for await (const record of recordsOf(run, hits)) {
+      counts.records += 1;
+      if (hasFiles && filesIn([record]).length > 0) naming.push(record);
+      yield record;
+    }
+  }
+  const entries = entriesIn(records());
   switch (run.format) {
     case 'ndjson':
       for await (const part of ndjsonOf(entries)) run.write(part);
@@ -89,15 +91,12 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
       return counts;
     case 'everything':
     case 'archive': {
-      const consents = await consentsOf(run);
-      const auditEvents = await accessesOf(run);
-      const all = followedBy(entries, [...consents, ...auditEvents]);
       const write = run.format === 'archive' ? writeArchive : writeBundleWithFiles;
-      const attached = await write(run, all, () => naming);
-      return { ...counts, consents: consents.length, auditEvents: auditEvents.length, attached };
+      const attached = await write(run, withLedger(run, entries, counts), () => naming);
+      return { ...counts, attached };
     }
     case 'ips':
-      run.write(await summaryOf(run, entries));
+      run.write(await summaryOf(run, records()));
       return counts;
     case 'research': {
       const { timeMs, client } = run;
@@ -111,87 +110,32 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
   }
 }
 
-/** The records in the clear, some at a time: those of a life with a wearable fit no memory. */
-async function* entriesIn(
-  { client, grant, options }: ExportRun,
-  all: readonly Hit[],
-  onRecord: (record: OpenedRecord) => void,
-): AsyncGenerator<ExportEntry> {
-  for (let at = 0; at < all.length; at += OPENED_AT_ONCE) {
-    const hits = all.slice(at, at + OPENED_AT_ONCE);
-    const ofAll: CallOptions = {
-      ...options,
-      onProgress: (step) =>
-        options.onProgress?.(
-          step.what === 'opened' ? { ...step, done: at + step.done, total: all.length } : step,
-        ),
-    };
-    const records = grant
-      ? (await client.sharing.openShared({ grant, hits }, ofAll)).records
-      : await client.records.openAll(hits, ofAll);
-    for (const record of records) {
-      onRecord(record);
-      yield* entriesOf(record);
-    }
-  }
+async function* entriesIn(records: AsyncIterable<ExportedRecord>): AsyncGenerator<ExportEntry> {
+  for await (const record of records) yield* entriesOf(record);
 }
 
-async function* followedBy(
-  first: AsyncIterable<ExportEntry>,
-  rest: readonly ExportEntry[],
+/** Behind the records what the ledger says of them, counted. */
+async function* withLedger(
+  run: ExportRun,
+  entries: AsyncIterable<ExportEntry>,
+  counts: { consents: number; auditEvents: number },
 ): AsyncGenerator<ExportEntry> {
-  yield* first;
-  yield* rest;
+  yield* entries;
+  const consents = await consentsOf(run);
+  counts.consents = consents.length;
+  yield* consents;
+  const { client, patient, options } = run;
+  const context = { patient: toHex(patient), chainId: toHex(client.chainId) };
+  for await (const line of client.audit.eachLine(patient, options)) {
+    for (const event of auditEventsOf({ ...line, recordedBy: recordedBy(line.kind) }, context)) {
+      counts.auditEvents += 1;
+      yield { bytes: encodeResource(event) };
+    }
+  }
 }
 
 async function* resourcesIn(entries: AsyncIterable<ExportEntry>): AsyncGenerator<Resource> {
   for await (const { bytes } of entries) yield parseResource(bytes);
-}
-
-async function hitsOf(run: ExportRun): Promise<readonly Hit[]> {
-  const { client, patient, options, grant } = run;
-  const when = run.months === undefined ? {} : { months: run.months };
-  if (grant) {
-    const { terms } = await client.sharing.open(grant, options);
-    if (run.format === 'research' && terms.purpose !== 'HRESCH')
-      throw new UsageError('the grant is not for research: its purpose is not HRESCH');
-    const { hits, complete } = await client.sharing.search({ grant, keywords: '*', ...when }, options);
-    if (!complete) throw new UsageError('more records than one export takes; name fewer months');
-    return hits;
-  }
-  const { hits, complete } = await client.records.search(
-    { patient, categories: CATEGORIES, keywords: '*', ...when },
-    options,
-  );
-  if (!complete) throw new UsageError('more records than one export takes; name fewer months');
-  // A version that was amended is history; the newest one is the record.
-  const newest = hits.filter(({ amendedBy }) => amendedBy === null);
-  if (!equalBytes(patient, client.keys.id)) {
-    for (let i = 0; i < newest.length; i += REPORT_RECORDS_MAX) {
-      const ids = newest.slice(i, i + REPORT_RECORDS_MAX).map(({ recordId }) => recordId);
-      await client.records.report(patient, ids, 'export', options);
-    }
-  }
-  return newest;
-}
-
-const entriesOf = ({ mediaType, resource, hit }: OpenedRecord): ExportEntry[] =>
-  exportEntriesOf({
-    id: toHex(hit.recordId),
-    patient: toHex(hit.patient),
-    mediaType,
-    bytes: resource,
-    timeMs: hit.timeMs,
-  });
-
-async function accessesOf({ client, patient, options }: ExportRun): Promise<ExportEntry[]> {
-  const { lines } = await client.audit.whoHasSeen(patient, options);
-  const context = { patient: toHex(patient), chainId: toHex(client.chainId) };
-  return lines.flatMap((line) =>
-    auditEventsOf({ ...line, recordedBy: recordedBy(line.kind) }, context).map((event) => ({
-      bytes: encodeResource(event),
-    })),
-  );
 }
 
 /** Grants that the vault knows the content of; the ledger has only a commitment to it. */
@@ -219,28 +163,6 @@ async function consentsOf({ client, patient, options, timeMs }: ExportRun): Prom
   });
 }
 
-const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
-
-/** The International Patient Summary of the patient, not of whoever else has a Patient in the record. */
-async function summaryOf(run: ExportRun, entries: AsyncIterable<ExportEntry>): Promise<Uint8Array> {
-  const { client, patient, timeMs, options, grant } = run;
-  const found = new Map<string, Resource>();
-  for await (const resource of resourcesIn(entries)) {
-    const id = resource['id'];
-    found.set(typeof id === 'string' && UUID.test(id) ? `urn:uuid:${id}` : freshUrl(), resource);
-  }
-  const unique = [...found].map(([fullUrl, resource]) => ({ fullUrl, resource }));
-  const known = grant === undefined ? await accountPatient(client, patient, options) : undefined;
-  const unknown = {
-    resourceType: 'Patient',
-    identifier: [{ system: 'urn:phr-mesh:person', value: toHex(patient) }],
-  };
-  const record = summaryRecord(unique, { known, unknown, nowMs: timeMs, freshUrl });
-  const [documentId, compositionId] = [freshUrl(), freshUrl()];
-  return encodeSummary({ documentId, compositionId, author: record.patient.fullUrl, timeMs, ...record });
-}
-
 /** @throws UsageError when there is something of that name, or no place for it */
 export function requireFree(path: string): void {
   if (existsSync(path)) throw new UsageError(`${basename(path)} is there already, and is not overwritten`);
@@ -262,6 +184,7 @@ export async function writeWhole<T>(
         at += writeSync(handle, bytes, at, bytes.length - at, position + at);
       end = Math.max(end, position + bytes.length);
     });
+    fsyncSync(handle);
     renameSync(part, file);
     return result;
   } catch (error) {

@@ -4,6 +4,7 @@ import { EXIT, flagOption, requiredOption, textOption, UsageError } from './comm
 import type { Command, CommandArgs, ExitCode } from './command.ts';
 import { EXPORT_FORMATS, requireFree, runExport, writeWhole } from './export-run.ts';
 import type { ExportFormat, ExportReport } from './export-run.ts';
+import { ExportSpool, spoolOf } from './export-spool.ts';
 import {
   connectPerson,
   PATIENCE_HELP,
@@ -22,7 +23,8 @@ export const exportCommand: Command = {
   usage: `${PERSON_USAGE} --out <file> [--format <format>] [--patient <id> | --grant <id>] [--from <YYYY-MM>] [--to <YYYY-MM>] [--patience <minutes>] [--json]`,
   help: `
 Opens the records on this machine and writes one file (for bulk a folder), in the clear: keep it as you would keep the paper. Exports of
-somebody else's records are reported on the ledger.
+somebody else's records are reported on the ledger. Until the file is whole, what was opened lies sealed beside it and takes as much room again:
+after a break the same command goes on with the rest.
 ${PERSON_HELP}
   --out <file>               where it goes; not overwritten
   --format <format>          bundle (default): a FHIR collection, every resource byte for byte as it was kept
@@ -75,20 +77,27 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   };
   const patient = named ?? client.keys.id;
   const begun = performance.now();
+  const spool = new ExportSpool(spoolOf(file), client.keys, grant);
   let report: ExportReport;
   try {
-    const run = { client, format, patient, ...when, timeMs, options, ...(grant ? { grant } : {}) };
+    const run = { client, format, patient, ...when, timeMs, options, spool, ...(grant ? { grant } : {}) };
     report =
       format === 'bulk'
         ? await runExport({ ...run, folder: file, write: () => undefined })
         : await writeWhole(file, (write) => runExport({ ...run, write }));
   } catch (error) {
     display.end();
-    if (!(error instanceof UsageError)) io.err('Nothing was written; give the same command again.\n');
+    const isKept = !spool.isEmpty;
+    spool.close({ isKept });
+    if (isKept)
+      io.err(
+        `Not written yet. What was opened lies sealed in ${spoolOf(file)}: the same command goes on with it, or delete it.\n`,
+      );
+    else if (!(error instanceof UsageError)) io.err('Nothing was written; give the same command again.\n');
     throw error;
-  } finally {
-    display.end();
   }
+  display.end();
+  spool.close({ isKept: false });
   const ms = Math.round(performance.now() - begun);
   io.out(
     isJson ? `${JSON.stringify({ format, patient: toHex(patient), ...report, ms })}\n` : reportText(report),

@@ -54,6 +54,7 @@ const FHIR_JSON = 'application/fhir+json';
 export const INLINE_BYTES_MAX = 64 * 1024 * 1024;
 /** A multiple of three bytes, so that the base64 of pieces is that of the whole. */
 const BASE64_BYTES = 3 * 64 * 1024;
+const ADJACENT_ENTRIES = 8_192;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -85,11 +86,12 @@ function placeUrl(entry: ExportEntry | ExportFile, place: number): string {
  * Every resource stands in it byte for byte as it was kept, white space and number forms included: `parseBundle`
  * gives the same bytes back. Every entry has a full URL, as a collection demands; one that occurs twice gets
  * another the second time (bdl-7).
+ * @param init.repeats `adjacent`: the same URL comes again within some thousand entries or never, so older ones are forgotten
  * @throws RecordsError `not-json`, `not-a-bundle` for an entry that is no resource.
  */
 export async function* bundleOf(
   entries: AsyncIterable<ExportEntry | ExportFile> | Iterable<ExportEntry | ExportFile>,
-  init: { timeMs: number; id?: string },
+  init: { timeMs: number; id?: string; repeats?: 'adjacent' },
 ): AsyncGenerator<Uint8Array> {
   const head = {
     resourceType: 'Bundle',
@@ -97,13 +99,14 @@ export async function* bundleOf(
     type: 'collection',
     timestamp: new Date(init.timeMs).toISOString(),
   };
-  const seen = new Set<string>();
+  let [seen, older] = [new Set<string>(), new Set<string>()];
   let count = 0;
   yield utf8(JSON.stringify(head).slice(0, -1));
   for await (const entry of entries) {
     const url = 'pieces' in entry ? entry.fullUrl : urlOf(entry);
-    const fullUrl = url === undefined || seen.has(url) ? placeUrl(entry, count) : url;
+    const fullUrl = url === undefined || seen.has(url) || older.has(url) ? placeUrl(entry, count) : url;
     seen.add(fullUrl);
+    if (init.repeats === 'adjacent' && seen.size === ADJACENT_ENTRIES) [seen, older] = [new Set(), seen];
     yield utf8(`${count === 0 ? ',"entry":[' : ','}\n{"fullUrl":${JSON.stringify(fullUrl)},"resource":`);
     if ('pieces' in entry) yield* binaryOf(entry);
     else yield entry.bytes;

@@ -26,6 +26,7 @@ export { messageResource } from './fhir/message.ts';
 export type { MessageInit, MessageParty } from './fhir/message.ts';
 export type { SummaryEntry, SummaryInit } from './fhir/ips.ts';
 export { summaryRecord } from './fhir/ips-entry.ts';
+export { SummarySieve } from './fhir/ips-sieve.ts';
 export {
   measure,
   measureBloodPressure,

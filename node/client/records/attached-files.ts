@@ -5,6 +5,8 @@ import type { FilePlace, Files, StoredFile } from './files.ts';
 import type { LazyPart } from '../wire/lazy-part.ts';
 import type { OpenedRecord } from './opening.ts';
 
+type Naming = Pick<OpenedRecord, 'hit' | 'resource'>;
+
 /** A file that a record names. */
 export interface AttachedFile extends FilePlace {
   readonly url: string;
@@ -15,7 +17,7 @@ export interface AttachedFile extends FilePlace {
 }
 
 /** What the DocumentReferences among these records name as a file, newest first. */
-export function filesIn(records: readonly OpenedRecord[]): AttachedFile[] {
+export function filesIn(records: readonly Naming[]): AttachedFile[] {
   const newestFirst = records.toSorted((a, b) => b.hit.height - a.hit.height);
   return newestFirst.flatMap(({ resource, hit }) => {
     const attachment = attachmentOf(resource);
@@ -36,7 +38,7 @@ export interface AttachedFiles {
 /** Every file that the records of a patient name, once; nothing of their contents is in memory yet. @throws ClientError */
 export async function openAttached(
   files: Pick<LazyPart<Files>, 'open'>,
-  init: { readonly patient: Uint8Array; readonly records: readonly OpenedRecord[] },
+  init: { readonly patient: Uint8Array; readonly records: readonly Naming[] },
   options: CallOptions = {},
 ): Promise<AttachedFiles> {
   const named = [...new Map(filesIn(init.records).map((one) => [one.file, one])).values()];

@@ -8,10 +8,11 @@ import { bundleOf, documentReference, encodeResource, INLINE_BYTES_MAX } from '#
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
 import { downloadAll } from '../../../dashboard/app/worker/patient/download.ts';
 import { writeBundleWithFiles } from '../../../node/cli/export-files.ts';
-import { runExport, writeWhole } from '../../../node/cli/export-run.ts';
-import type { ExportFormat } from '../../../node/cli/export-run.ts';
+import { writeWhole } from '../../../node/cli/export-run.ts';
+import type { ExportFormat, ExportRun } from '../../../node/cli/export-run.ts';
 import { openClinic } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
+import { exportIn } from './export-to.ts';
 import { faultsByFhir, faultsByMedplum } from '../records/hl7.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-archive-'));
@@ -53,7 +54,15 @@ const exported = async (format: ExportFormat) => {
   const { maria } = clinic;
   const file = join(mkdtempSync(join(folder, 'export-')), format);
   const report = await writeWhole(file, (write) =>
-    runExport({ client: maria, format, patient: maria.keys.id, months, timeMs: TIME_MS, options: {}, write }),
+    exportIn(folder, {
+      client: maria,
+      format,
+      patient: maria.keys.id,
+      months,
+      timeMs: TIME_MS,
+      options: {},
+      write,
+    }),
   );
   return { report, bytes: readFileSync(file) };
 };
@@ -129,6 +138,30 @@ describe('what is exported with its files', () => {
     expect(urls.some((url) => url.endsWith(picture))).toBe(true);
   });
 
+  it('goes on after a break behind the files that it has, and is the same archive', async () => {
+    const { maria, network } = clinic;
+    const { bytes } = await exported('archive');
+    const run = {
+      client: maria,
+      format: 'archive',
+      patient: maria.keys.id,
+      months,
+      timeMs: TIME_MS,
+      options: {},
+    } as const;
+    const write = (piece: Uint8Array): void => {
+      if (piece.length === PICTURE.length) throw new Error('broke');
+    };
+    await expect(exportIn(folder, { ...run, write })).rejects.toThrow('broke');
+    let fetched = 0;
+    network.tampering = { block: (block) => ((fetched += block.length), block) };
+    expect((await exported('archive')).bytes.equals(bytes)).toBe(true);
+    expect(fetched).toBeLessThan(PICTURE.length / 10);
+    await exported('archive');
+    expect(fetched).toBeGreaterThan(PICTURE.length);
+    network.tampering = {};
+  });
+
   it('is refused as one JSON text when the files are too large for it, before anything is written', async () => {
     const { maria } = clinic;
     const { hits } = await maria.records.search({
@@ -149,7 +182,7 @@ describe('what is exported with its files', () => {
       timeMs: TIME_MS,
       options: {},
       write: (bytes: Uint8Array) => expect(Buffer.from(bytes).toString()).not.toContain('Binary'),
-    } as const;
+    } as unknown as ExportRun;
     await expect(writeBundleWithFiles(run, [], () => records)).rejects.toThrow(/135 MB.*--format archive/);
   });
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { encodeSummary, summaryRecord } from '#node/records';
+import { encodeSummary, summaryRecord, SummarySieve } from '#node/records';
 import type { Resource } from '#node/records';
 import { BUNDLES, entriesOf } from './synthea.ts';
 
@@ -117,6 +117,62 @@ it.each(BUNDLES)(
     expect(faultsOf(document)).toEqual([]);
   },
 );
+
+/** Without the full URLs, which are drawn anew: each stands as the place where it is first named. */
+function comparable(record: ReturnType<typeof summaryRecord>): unknown {
+  const [documentId, compositionId] = [`urn:uuid:${crypto.randomUUID()}`, `urn:uuid:${crypto.randomUUID()}`];
+  const init = { documentId, compositionId, author: record.patient.fullUrl, timeMs: Date.UTC(2026, 10, 22) };
+  const places = new Map<string, number>();
+  const text = new TextDecoder().decode(encodeSummary({ ...init, ...record }));
+  return JSON.parse(
+    text.replaceAll(/urn:uuid:[0-9a-f-]{36}/g, (url) => {
+      if (!places.has(url)) places.set(url, places.size);
+      return `url ${places.get(url)}`;
+    }),
+  );
+}
+
+it('a summary of a long life is the same when little of it is in memory at a time', async () => {
+  const [nowMs, unknown] = [Date.UTC(2026, 10, 22), { resourceType: 'Patient' }];
+  const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
+  const [hers, his] = BUNDLES.map(({ url }) => entriesOf(url).map(({ resource }) => resource)) as [
+    Resource[],
+    Resource[],
+  ];
+  const subject = { reference: `Patient/${String(hers[0]?.['id'])}` };
+  const pulse = (i: number, more: object = {}): Resource => ({
+    resourceType: 'Observation',
+    id: `pulse-${i}`,
+    status: 'final',
+    category: [{ coding: [{ code: 'vital-signs' }] }],
+    code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+    subject,
+    effectiveDateTime: new Date(nowMs - (i + 1) * 3_600_000).toISOString(),
+    valueQuantity: { value: 60 + (i % 40), system: 'http://unitsofmeasure.org', code: '/min' },
+    ...more,
+  });
+  // He has more records than she but for her pulses. Of these the newest was struck much later, and the next is of a fetus.
+  const all = [
+    ...his,
+    pulse(0),
+    pulse(1, { focus: [{ reference: 'RelatedPerson/fetus' }] }),
+    ...hers,
+    ...Array.from({ length: 1_500 }, (_, i) => pulse(i + 2)),
+    pulse(0, { status: 'entered-in-error' }),
+    { resourceType: 'RelatedPerson', id: 'fetus', patient: subject },
+  ];
+  const urlOf = ({ id }: Resource): string =>
+    String(id).length === 36 ? `urn:uuid:${String(id)}` : freshUrl();
+  const entries = all.map((resource) => ({ fullUrl: urlOf(resource), resource }));
+  const sieve = new SummarySieve<number>((place) => [structuredClone(all[place]!)], nowMs);
+  for (const [place, resource] of all.entries()) sieve.add(place, [resource]);
+  const sifted = await sieve.record({ known: undefined, unknown, freshUrl });
+  expect(comparable(sifted)).toEqual(
+    comparable(summaryRecord(entries, { known: undefined, unknown, nowMs, freshUrl })),
+  );
+  expect(JSON.stringify(comparable(sifted)).match(/pulse-\d+/g)).toEqual(['pulse-2']);
+  expect(sifted.entries.length).toBeLessThan(hers.length + his.length);
+});
 
 it('a summary is about the patient of the record, links its entries and says what is unknown', () => {
   const about = (id: string) => ({ reference: `Patient/${id}` });
