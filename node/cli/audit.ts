@@ -1,35 +1,34 @@
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { equalBytes, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import type { Backend } from '#crypto';
-import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import {
   AUDIT_FILE_BYTES_MAX,
-  auditRange,
   ClientError,
   emergencyFacts,
   readProofFile,
-  verifyAudit,
   verifyEmergencyReceipt,
   verifyFalseConversion,
   verifyReceipt,
   verifyTwoCertificates,
 } from '#node/client';
-import type { AuditRange, HeightRange } from '#node/client';
-import { AUDIT_FORMATS, renderAudit } from './audit-render.ts';
-import { EXIT, flagOption, numberOption, requiredOption, textOption, UsageError } from './command.ts';
-import type { Command, CommandArgs, ExitCode, OptionValues } from './command.ts';
+import { compareAudit, exportAudit, saveAudit } from './audit-export.ts';
+import { countAudit, openSource } from './audit-render.ts';
+import type { AuditFile } from './audit-render.ts';
+import { EXIT, flagOption, requiredOption, UsageError } from './command.ts';
+import type { Command, CommandArgs, ExitCode } from './command.ts';
 import { readGenesisFile } from './genesis-file.ts';
-
-const HEIGHT_OPTION = { min: 0, max: 999_999_999 };
+import { PERSON_OPTIONS } from './person-client.ts';
+import { showing } from './progress-line.ts';
+import type { LongWork } from './progress-line.ts';
 
 export const auditCommand: Command = {
   name: 'audit',
-  summary: 'verify receipts, audits and evidence offline, and write audits as tables',
+  summary: 'save an audit; verify receipts, audits and evidence offline; write audits as tables',
   usage:
-    'verify <file>... --genesis <file> [--json] | export <file> --genesis <file> [--format ndjson|csv|fhir] [--from <height>] [--to <height>] [--out <file>] | compare <file> <export> --genesis <file> [--format <name>] [--from <height>] [--to <height>]',
+    'verify <file>... --genesis <file> [--json] | export <file> --genesis <file> [--format ndjson|csv|fhir] [--from <height>] [--to <height>] [--out <file>] | compare <file> <export> --genesis <file> [--format <name>] [--from <height>] [--to <height>] | save --genesis <file> --node <url> --out <file> [--patient <id>]',
   help: `
-Without a network and without a node: everything is checked against the genesis file alone.
+All but save need no network and no node: everything is checked against the genesis file alone. An audit may have any
+size, since it is read piece by piece.
 
 verify   says what each file proves. A receipt: one delegated access, its block, the grant and what each proxy did for
          it; or one emergency, who asked, who approved it, and which institutions released what. An audit: every line about a patient up to a block, none left out. Evidence: a proxy that signed a false
@@ -37,6 +36,7 @@ verify   says what each file proves. A receipt: one delegated access, its block,
 export   verifies an audit file and writes its lines. A range of blocks is whole because the list is.
 compare  says whether an exported file is what an audit proves for this format and range, with nothing changed, added or
          left out. Exit code 1 when it is not.
+save     fetches the audit of a patient, by default your own, into a file. You sign in as for "phr export".
 
   --genesis <file>   the network's genesis, from a source that you trust
   --json             what is proven as JSON, one line for each file
@@ -44,23 +44,30 @@ compare  says whether an exported file is what an audit proves for this format a
   --from, --to       first and last block of the range
   --out <file>       write there; a file that exists is not touched`,
   options: {
-    genesis: { type: 'string' },
+    ...PERSON_OPTIONS,
+    patient: { type: 'string' },
     json: { type: 'boolean' },
     format: { type: 'string' },
     from: { type: 'string' },
     to: { type: 'string' },
     out: { type: 'string' },
   },
-  positionals: { min: 2, max: 1024 },
+  positionals: { min: 1, max: 1024 },
   async run(args) {
     const [verb = '', ...files] = args.positionals;
+    if (verb === 'save' && files.length === 0) return await saveAudit(args);
+    if (verb === 'save') throw new UsageError('save takes its file as --out');
+    if (files.length === 0) throw new UsageError('<file> is missing');
     const genesis = readGenesisFile(resolve(args.io.cwd, requiredOption(args.values, 'genesis')));
     const { createNativeBackend } = await import('#crypto/native');
     const backend = await createNativeBackend();
-    if (verb === 'verify') return verifyFiles(backend, genesis, files, args);
-    if (verb === 'export' && files.length === 1)
-      return await exportFile(backend, genesis, files[0] ?? '', args);
-    if (verb === 'compare' && files.length === 2) return await compareFiles(backend, genesis, files, args);
+    if (verb === 'verify') return await verifyFiles(backend, genesis, files, args);
+    const [name = '', exported = ''] = files;
+    if ((verb === 'export' && files.length === 1) || (verb === 'compare' && files.length === 2)) {
+      using source = openSource(resolve(args.io.cwd, name));
+      const file = { backend, genesis, source };
+      return await (verb === 'export' ? exportAudit(file, args) : compareAudit(file, exported, args));
+    }
     if (verb === 'compare') throw new UsageError('compare takes an audit and its export');
     throw new UsageError(verb === 'export' ? 'export takes one file' : `no "audit ${verb.slice(0, 32)}"`);
   },
@@ -68,16 +75,19 @@ compare  says whether an exported file is what an audit proves for this format a
 
 type Proven = Readonly<Record<string, string | number | readonly string[]>>;
 
-function verifyFiles(
+async function verifyFiles(
   backend: Backend,
   genesis: Uint8Array,
   files: readonly string[],
   { values, io }: CommandArgs,
-): ExitCode {
+): Promise<ExitCode> {
   let exit: ExitCode = EXIT.ok;
   for (const name of files) {
     try {
-      const proven = provenBy(backend, genesis, readBounded(resolve(io.cwd, name)));
+      using source = openSource(resolve(io.cwd, name));
+      const proven = await showing(io, flagOption(values, 'json'), (work) =>
+        provenBy({ backend, genesis, source }, work),
+      );
       if (flagOption(values, 'json')) io.out(`${JSON.stringify({ file: name, ok: true, ...proven })}\n`);
       else io.out(`${name}: holds\n${rowsOf(proven)}`);
     } catch (error) {
@@ -93,13 +103,17 @@ function verifyFiles(
 }
 
 /** What a file of any kind proves. @throws ClientError */
-function provenBy(backend: Backend, genesis: Uint8Array, file: Uint8Array): Proven {
+async function provenBy(given: AuditFile, work: LongWork): Promise<Proven> {
+  const { backend, genesis, source } = given;
   // A proof file is JSON and begins with a brace; an audit is a CBOR map and never does.
-  if (file[0] !== 0x7b) {
-    const { patient, height, timeMs, lines } = verifyAudit(backend, genesis, file);
+  if (source.read(0, 1)[0] !== 0x7b) {
+    const { patient, height, timeMs, total } = await countAudit(given, {}, work);
     const time = new Date(timeMs).toISOString();
-    return { format: 'phr-mesh-audit', patient: toHex(patient), height, time, lines: lines.length };
+    return { format: 'phr-mesh-audit', patient: toHex(patient), height, time, lines: total };
   }
+  if (source.size > AUDIT_FILE_BYTES_MAX)
+    throw new ClientError('input-invalid', { what: 'a file that is too large' });
+  const file = source.read(0, source.size);
   const { format } = readProofFile(file);
   switch (format) {
     case 'phr-mesh-receipt': {
@@ -144,79 +158,4 @@ function rowsOf(proven: Proven): string {
     [value].flat().map((one, i) => `  ${(i === 0 ? label : '').padEnd(10)} ${one}\n`),
   );
   return rows.join('');
-}
-
-interface Rendered {
-  readonly range: AuditRange;
-  readonly bytes: Uint8Array;
-}
-
-async function rendered(
-  backend: Backend,
-  genesis: Uint8Array,
-  name: string,
-  { values, io }: CommandArgs,
-): Promise<Rendered> {
-  const named = textOption(values, 'format') ?? 'ndjson';
-  const format = AUDIT_FORMATS.find((known) => known === named);
-  if (format === undefined) throw new UsageError(`--format takes one of ${AUDIT_FORMATS.join(', ')}`);
-  const audit = verifyAudit(backend, genesis, readBounded(resolve(io.cwd, name)));
-  const range = auditRange(audit, rangeOf(values));
-  return { range, bytes: await renderAudit(audit, range, format, chainIdOf(decodeGenesis(genesis))) };
-}
-
-async function exportFile(
-  backend: Backend,
-  genesis: Uint8Array,
-  name: string,
-  args: CommandArgs,
-): Promise<ExitCode> {
-  const { values, io } = args;
-  const { range, bytes } = await rendered(backend, genesis, name, args);
-  const out = textOption(values, 'out');
-  if (out === undefined) io.out(new TextDecoder().decode(bytes));
-  else {
-    writeFileSync(resolve(io.cwd, out), bytes, { flag: 'wx', mode: 0o600 });
-    io.out(wholeText(range));
-  }
-  return EXIT.ok;
-}
-
-/** Whether an exported file is, byte for byte, what the audit proves. */
-async function compareFiles(
-  backend: Backend,
-  genesis: Uint8Array,
-  [name = '', exported = '']: readonly string[],
-  args: CommandArgs,
-): Promise<ExitCode> {
-  const { io } = args;
-  const { range, bytes } = await rendered(backend, genesis, name, args);
-  const given = readBounded(resolve(io.cwd, exported));
-  if (equalBytes(bytes, given)) {
-    io.out(`${exported}: holds. ${wholeText(range)}`);
-    return EXIT.ok;
-  }
-  const lines = (all: Uint8Array): string[] => new TextDecoder().decode(all).split('\n');
-  const [wanted, found] = [lines(bytes), lines(given)];
-  const at = wanted.findIndex((line, i) => line !== found[i]);
-  const line = at < 0 ? wanted.length + 1 : at + 1;
-  io.err(
-    `${exported}: does not hold (line ${line} is not what the audit proves for this range and format)\n`,
-  );
-  return EXIT.error;
-}
-
-const wholeText = ({ lines, total, from, to }: AuditRange): string =>
-  `${lines.length} of ${total} lines, blocks ${from} to ${to}, none left out\n`;
-
-function rangeOf(values: OptionValues): Partial<HeightRange> {
-  const from = numberOption(values, 'from', HEIGHT_OPTION);
-  const to = numberOption(values, 'to', HEIGHT_OPTION);
-  return { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
-}
-
-function readBounded(file: string): Uint8Array {
-  if (statSync(file).size > AUDIT_FILE_BYTES_MAX)
-    throw new ClientError('input-invalid', { what: 'a file that is too large' });
-  return new Uint8Array(readFileSync(file));
 }

@@ -90,7 +90,10 @@ function partsOfCare(
 ): Pick<ClientParts, 'advice' | 'audit' | 'care' | 'erasure' | 'guardians'> {
   return {
     advice: lazyPart<Advice>(async () => new (await import('./sharing/advice.ts')).Advice(connection), {}),
-    audit: lazyPart<Audit>(async () => new (await import('./audit/audit.ts')).Audit(connection), {}),
+    audit: lazyPart<Audit>(async () => new (await import('./audit/audit.ts')).Audit(connection), {
+      eachLine: true,
+      exportPieces: true,
+    }),
     care: lazyPart<Care>(
       async () => new (await import('./sharing/care.ts')).Care(connection, await keyrings()),
       {},

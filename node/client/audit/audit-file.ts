@@ -1,13 +1,4 @@
-import {
-  decode,
-  encode,
-  equalBytes,
-  expectBytes,
-  expectInteger,
-  expectList,
-  expectMap,
-  toHex,
-} from '#crypto';
+import { encode, equalBytes, expectBytes, expectInteger, expectMap, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import type { Header } from '#consensus';
 import { chainIdOf, decodeGenesis, readAudit, readAuditCount, verifyProof } from '#consensus/ledger';
@@ -20,10 +11,12 @@ import {
   grantsOfSegment,
 } from './audit-grants.ts';
 import type { GrantSegment } from './audit-grants.ts';
+import { openingOf, ValueReader } from './audit-layout.ts';
+import type { ByteSource } from './audit-layout.ts';
 import { segmentKeys } from './audit-segment.ts';
 import { ClientError, proofFault } from '../wire/client-error.ts';
 import type { StateEvidence } from '../proven/proven-state.ts';
-import { changesField, changesFrom, changesNames, historyAlong } from '../proven/set-changes.ts';
+import { changesField, changesFrom, historyAlong } from '../proven/set-changes.ts';
 
 /** Proof of one stretch of a patient's audit list, under one certified head. */
 export interface AuditSegment extends StateEvidence {
@@ -45,72 +38,50 @@ export interface VerifiedAudit {
   readonly grantsHeight: number;
 }
 
-/** Largest audit file that is read. */
-export const AUDIT_FILE_BYTES_MAX = 256 * 1024 * 1024;
-const SEGMENTS_MAX = 4096;
-const SEGMENT_LINES_MAX = 512;
+/** The same with the number of lines, for who does not keep them. */
+export interface AuditFacts extends Omit<VerifiedAudit, 'lines' | 'grants'> {
+  readonly total: number;
+}
 
-/** The self-contained file: canonical DAG-CBOR of chain, patient, segments of lines and of grants. */
-export function encodeAuditFile(
-  chainId: Uint8Array,
-  patient: Uint8Array,
-  segments: readonly AuditSegment[],
-  grants: readonly GrantSegment[],
-  changes: readonly SetChange[] = [],
-): Uint8Array {
-  return encode({
+/** What one proof of the file holds: lines from the position `first` on, or grants. */
+export interface AuditStretch extends Pick<VerifiedAudit, 'lines' | 'grants'> {
+  readonly first: number;
+  /** Of the file, that are verified with this. */
+  readonly bytes: number;
+}
+
+/** Largest audit file that is read as a whole. */
+export const AUDIT_FILE_BYTES_MAX = 256 * 1024 * 1024;
+const SEGMENT_LINES_MAX = 512;
+/** In canonical order; `changes` is there when there are any. */
+const MEMBERS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
+
+/**
+ * The self-contained file is canonical DAG-CBOR of chain, patient, segments of grants and of lines. This is all of it but the
+ * last, of which so many follow as `encodeSegment` makes them.
+ */
+export function encodeAuditOpening(init: {
+  readonly chainId: Uint8Array;
+  readonly patient: Uint8Array;
+  readonly grants: readonly GrantSegment[];
+  readonly changes: readonly SetChange[];
+  readonly segments: number;
+}): Uint8Array {
+  const { chainId, patient, changes } = init;
+  const grants = init.grants.map(grantSegmentValue);
+  const members = {
     format: 'phr-mesh-audit',
     version: 2,
     chainId,
     patient,
-    segments: segments.map(({ header, certificate, proof, first, count }) => ({
-      header,
-      certificate,
-      proof,
-      first,
-      count,
-    })),
-    grants: grants.map(grantSegmentValue),
+    grants,
     ...changesField(changes),
-  });
+  };
+  return openingOf(members, 'segments', init.segments);
 }
 
-function decodeAuditFile(file: Uint8Array): {
-  chainId: Uint8Array;
-  patient: Uint8Array;
-  segments: AuditSegment[];
-  grants: GrantSegment[];
-  changes: SetChange[];
-} {
-  const value = decode(file, AUDIT_FILE_BYTES_MAX);
-  const fields = ['format', 'version', 'chainId', 'patient', 'segments', 'grants'] as const;
-  const map = expectMap(value, [...fields, ...changesNames(value)], 'audit');
-  if (map['format'] !== 'phr-mesh-audit')
-    throw new ClientError('input-invalid', { what: 'not an audit file' });
-  expectInteger(map['version'], 2, 2, 'version');
-  const bytesOf = (value: unknown): Uint8Array => {
-    if (!(value instanceof Uint8Array)) throw new ClientError('input-invalid', { what: 'audit segment' });
-    return value;
-  };
-  return {
-    chainId: expectBytes(map['chainId'], 32, 'chainId'),
-    patient: expectBytes(map['patient'], 32, 'patient'),
-    changes: changesFrom(value),
-    segments: expectList(map['segments'], 1, SEGMENTS_MAX, 'segments').map((segment) => {
-      const one = expectMap(segment, ['header', 'certificate', 'proof', 'first', 'count'], 'segment');
-      return {
-        header: bytesOf(one.header),
-        certificate: bytesOf(one.certificate),
-        proof: bytesOf(one.proof),
-        first: expectInteger(one.first, 0, Number.MAX_SAFE_INTEGER, 'first'),
-        count: expectInteger(one.count, 0, SEGMENT_LINES_MAX, 'count'),
-      };
-    }),
-    grants: expectList(map['grants'], 1, SEGMENTS_MAX, 'grants').map((value) =>
-      grantSegmentFrom(value, bytesOf),
-    ),
-  };
-}
+export const encodeSegment = ({ header, certificate, proof, first, count }: AuditSegment): Uint8Array =>
+  encode({ header, certificate, proof, first, count });
 
 /**
  * Verifies an exported audit offline: every head is certified by a quorum of its validators, every line is
@@ -119,85 +90,163 @@ function decodeAuditFile(file: Uint8Array): {
  * @throws ClientError `input-invalid` for something else than an audit file of this chain, `proof-invalid`.
  */
 export function verifyAudit(backend: Backend, genesisBytes: Uint8Array, file: Uint8Array): VerifiedAudit {
+  if (file.length > AUDIT_FILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'audit file' });
+  const source = { size: file.length, read: (at: number, length: number) => file.subarray(at, at + length) };
+  const stretches = auditStretches(backend, genesisBytes, source);
+  const [lines, grants]: [AuditLine[], Grant[]] = [[], []];
+  for (let step = stretches.next(); ; step = stretches.next()) {
+    if (step.done === true) {
+      const { total: _, ...facts } = step.value;
+      return { ...facts, lines, grants };
+    }
+    lines.push(...step.value.lines);
+    grants.push(...step.value.grants);
+  }
+}
+
+/**
+ * As `verifyAudit` for a file of any size, with one proof in memory at a time: first the lines, then the grants. Each stretch is
+ * true when it is given; that none is missing is known at the end.
+ */
+export function* auditStretches(
+  backend: Backend,
+  genesisBytes: Uint8Array,
+  source: ByteSource,
+): Generator<AuditStretch, AuditFacts> {
   const genesis = decodeGenesis(genesisBytes);
-  let parts: ReturnType<typeof decodeAuditFile>;
+  const { chainId, patient, changes, ...lists } = shaped(() => readOpening(source));
+  const history = historyOf(backend, genesis, changes);
+  if (!equalBytes(chainId, chainIdOf(genesis)))
+    throw new ClientError('input-invalid', { what: 'another chain' });
+  const file: Reading = { patient, history, bytes: 0 };
+  const facts = yield* checkedLines(file, lists.segments);
+  if (lists.segments.reader.at !== source.size)
+    throw new ClientError('input-invalid', { what: 'audit file' });
+  const grantsHeight = yield* checkedGrants(file, lists.grants);
+  if (grantsHeight < facts.height) throw new ClientError('proof-invalid', { what: 'order of heads' });
+  return { patient, ...facts, grantsHeight };
+}
+
+interface Reading {
+  readonly patient: Uint8Array;
+  readonly history: ValidatorHistory;
+  bytes: number;
+}
+
+/** A list of the file, with a reader before its first item. */
+interface Items {
+  readonly reader: ValueReader;
+  readonly length: number;
+}
+
+function readOpening(source: ByteSource) {
+  const reader = new ValueReader(source);
+  const size = expectInteger(reader.map(), MEMBERS.length - 1, MEMBERS.length, 'members');
+  const values: Record<string, unknown> = {};
+  const items = (): Items => {
+    const length = expectInteger(reader.list(), 1, source.size, 'items');
+    return { length, reader: new ValueReader(source, reader.at) };
+  };
+  let grants: Items | undefined;
+  for (const name of MEMBERS.filter((one) => one !== 'changes' || size === MEMBERS.length)) {
+    if (reader.value() !== name) throw new ClientError('input-invalid', { what: 'audit file' });
+    if (name === 'grants') {
+      grants = items();
+      for (let i = 0; i < grants.length; i += 1) reader.skip();
+    } else if (name !== 'segments') values[name] = reader.value();
+  }
+  if (values['format'] !== 'phr-mesh-audit' || grants === undefined)
+    throw new ClientError('input-invalid', { what: 'not an audit file' });
+  expectInteger(values['version'], 2, 2, 'version');
+  return {
+    chainId: expectBytes(values['chainId'], 32, 'chainId'),
+    patient: expectBytes(values['patient'], 32, 'patient'),
+    changes: changesFrom(values),
+    grants,
+    segments: items(),
+  };
+}
+
+function* itemsOf<T>(file: Reading, { reader, length }: Items, from: (value: unknown) => T): Generator<T> {
+  for (let i = 0; i < length; i += 1) {
+    const { at } = reader;
+    const item = shaped(() => from(reader.value()));
+    file.bytes += reader.at - at;
+    yield item;
+  }
+}
+
+function shaped<T>(read: () => T): T {
   try {
-    parts = decodeAuditFile(file);
+    return read();
   } catch (cause) {
     throw cause instanceof ClientError
       ? cause
       : new ClientError('input-invalid', { what: 'audit file' }, { cause });
   }
-  const { chainId, patient, segments } = parts;
-  const history = historyOf(backend, genesis, parts.changes);
-  if (!equalBytes(chainId, chainIdOf(genesis)))
-    throw new ClientError('input-invalid', { what: 'another chain' });
-  const check = (segment: StateEvidence, keys: Uint8Array[]): Proven => proven(history, segment, keys);
-  const { lines, height, timeMs } = checkedLines(patient, segments, check);
-  const { grants, grantsHeight } = checkedGrants(patient, parts.grants, check);
-  if (grantsHeight < height) throw new ClientError('proof-invalid', { what: 'order of heads' });
-  return { patient, height, timeMs, lines, grants, grantsHeight };
 }
 
-interface Proven {
-  readonly header: Header;
-  readonly get: Get;
+function bytesOf(value: unknown): Uint8Array {
+  if (!(value instanceof Uint8Array)) throw new ClientError('input-invalid', { what: 'audit segment' });
+  return value;
 }
-type Check = (segment: StateEvidence, keys: Uint8Array[]) => Proven;
 
-function checkedLines(
-  patient: Uint8Array,
-  segments: readonly AuditSegment[],
-  check: Check,
-): Pick<VerifiedAudit, 'lines' | 'height' | 'timeMs'> {
-  const lines: AuditLine[] = [];
-  let expected = 0;
-  let height = 0;
-  let timeMs = 0;
-  for (const segment of segments) {
-    if (segment.first !== lines.length)
-      throw new ClientError('proof-invalid', { what: 'a gap between segments' });
-    const { header, get } = check(segment, segmentKeys(patient, segment.first, segment.count));
+function segmentFrom(value: unknown): AuditSegment {
+  const one = expectMap(value, ['header', 'certificate', 'proof', 'first', 'count'], 'segment');
+  return {
+    header: bytesOf(one.header),
+    certificate: bytesOf(one.certificate),
+    proof: bytesOf(one.proof),
+    first: expectInteger(one.first, 0, Number.MAX_SAFE_INTEGER, 'first'),
+    count: expectInteger(one.count, 0, SEGMENT_LINES_MAX, 'count'),
+  };
+}
+
+function* checkedLines(
+  file: Reading,
+  segments: Items,
+): Generator<AuditStretch, Pick<AuditFacts, 'total' | 'height' | 'timeMs'>> {
+  const { patient, history } = file;
+  let [total, expected, height, timeMs] = [0, 0, 0, 0];
+  for (const segment of itemsOf(file, segments, segmentFrom)) {
+    const { first, count } = segment;
+    if (first !== total) throw new ClientError('proof-invalid', { what: 'a gap between segments' });
+    const { header, get } = proven(history, segment, segmentKeys(patient, first, count));
     // Lines never change, so a later head proves them as well; an earlier one would contradict the count.
     if (header.height < height) throw new ClientError('proof-invalid', { what: 'order of heads' });
-    if (segment.first === 0) {
-      if (lines.length > 0 || height > 0)
-        throw new ClientError('proof-invalid', { what: 'two first segments' });
-      expected = readAuditCount(get, patient);
-      height = header.height;
-      timeMs = header.time;
+    if (first === 0) {
+      if (height > 0) throw new ClientError('proof-invalid', { what: 'two first segments' });
+      [expected, height, timeMs] = [readAuditCount(get, patient), header.height, header.time];
     }
-    for (let i = 0; i < segment.count; i += 1) {
-      const line = readAudit(get, patient, segment.first + i);
+    const lines = Array.from({ length: count }, (_, i) => {
+      const line = readAudit(get, patient, first + i);
       if (!line) throw new ClientError('proof-invalid', { what: 'a line is missing' });
-      lines.push(line);
-    }
+      return line;
+    });
+    total += count;
+    yield { first, lines, grants: [], bytes: file.bytes };
   }
-  if (lines.length !== expected)
-    throw new ClientError('proof-invalid', { what: 'number of lines', expected });
-  return { lines, height, timeMs };
+  if (total !== expected) throw new ClientError('proof-invalid', { what: 'number of lines', expected });
+  return { total, height, timeMs };
 }
 
-/** Grants can be revoked between two heads: `grantsHeight` is the lowest of them. */
-function checkedGrants(
-  patient: Uint8Array,
-  segments: readonly GrantSegment[],
-  check: Check,
-): Pick<VerifiedAudit, 'grants' | 'grantsHeight'> {
-  const grants: Grant[] = [];
-  let expected = 0;
-  let grantsHeight = 0;
-  for (const [i, segment] of segments.entries()) {
-    if (segment.first !== grants.length || (i > 0 && segment.first === 0))
+/** Grants can be revoked between two heads: gives the lowest of them. */
+function* checkedGrants(file: Reading, segments: Items): Generator<AuditStretch, number> {
+  const { patient, history } = file;
+  let [total, expected] = [0, 0];
+  let height: number | undefined;
+  for (const segment of itemsOf(file, segments, (value) => grantSegmentFrom(value, bytesOf))) {
+    const { first, ids } = segment;
+    if (first !== total || (height !== undefined && first === 0))
       throw new ClientError('proof-invalid', { what: 'a gap between grants' });
-    const { header, get } = check(segment, grantSegmentKeys(patient, segment.first, segment.ids));
-    if (i === 0) expected = grantCount(get, patient);
-    grantsHeight = i === 0 ? header.height : Math.min(grantsHeight, header.height);
-    grants.push(...grantsOfSegment(get, patient, segment));
+    const { header, get } = proven(history, segment, grantSegmentKeys(patient, first, ids));
+    if (first === 0) expected = grantCount(get, patient);
+    height = Math.min(height ?? header.height, header.height);
+    total += ids.length;
+    yield { first, lines: [], grants: grantsOfSegment(get, patient, segment), bytes: file.bytes };
   }
-  if (grants.length !== expected)
-    throw new ClientError('proof-invalid', { what: 'number of grants', expected });
-  return { grants, grantsHeight };
+  if (total !== expected) throw new ClientError('proof-invalid', { what: 'number of grants', expected });
+  return height ?? 0;
 }
 
 function historyOf(backend: Backend, genesis: Genesis, changes: readonly SetChange[]): ValidatorHistory {
@@ -208,7 +257,11 @@ function historyOf(backend: Backend, genesis: Genesis, changes: readonly SetChan
   }
 }
 
-function proven(history: ValidatorHistory, segment: StateEvidence, keys: Uint8Array[]): Proven {
+function proven(
+  history: ValidatorHistory,
+  segment: StateEvidence,
+  keys: Uint8Array[],
+): { header: Header; get: Get } {
   try {
     const header = history.verifyHead(segment.header, segment.certificate);
     const values = verifyProof(header.stateRoot, segment.proof, keys);

@@ -1,6 +1,7 @@
 import { toHex } from '#crypto';
-import type { AuditLine, TransactionKind } from '#consensus/ledger';
-import type { VerifiedAudit } from './audit-file.ts';
+import type { TransactionKind } from '#consensus/ledger';
+import type { AuditStretch, VerifiedAudit } from './audit-file.ts';
+import type { PlacedLine } from './audit.ts';
 import { ClientError } from '../wire/client-error.ts';
 
 /** Blocks `from` to `to`, both included. */
@@ -14,7 +15,7 @@ export interface AuditRange extends HeightRange {
   readonly patient: Uint8Array;
   /** Lines of the whole list up to the block that the file proves. */
   readonly total: number;
-  readonly lines: readonly (AuditLine & { readonly position: number })[];
+  readonly lines: readonly PlacedLine[];
 }
 
 const COLUMNS = [
@@ -46,30 +47,66 @@ export function recordedBy(kind: TransactionKind): 'ledger' | 'client' {
  * @throws ClientError `input-invalid` when the file does not reach that far: then nobody can say what is missing.
  */
 export function auditRange(audit: VerifiedAudit, range: Partial<HeightRange> = {}): AuditRange {
-  const [from, to] = [range.from ?? 0, range.to ?? audit.height];
-  if (to > audit.height || from > to)
-    throw new ClientError('input-invalid', { what: 'outside what the file proves', height: audit.height });
-  const lines = audit.lines
-    .map((line, position) => ({ ...line, position }))
-    .filter(({ height }) => height >= from && height <= to);
-  return { patient: audit.patient, from, to, total: audit.lines.length, lines };
+  const heights = heightsIn(audit, range);
+  const lines = linesIn({ first: 0, lines: audit.lines }, heights);
+  return { patient: audit.patient, ...heights, total: audit.lines.length, lines };
 }
+
+/** Both ends of a range, by default all. @throws ClientError as `auditRange` */
+export function heightsIn(
+  { height }: Pick<VerifiedAudit, 'height'>,
+  range: Partial<HeightRange>,
+): HeightRange {
+  const [from, to] = [range.from ?? 0, range.to ?? height];
+  if (to > height || from > to)
+    throw new ClientError('input-invalid', { what: 'outside what the file proves', height });
+  return { from, to };
+}
+
+/** Those of a stretch that are of these blocks. */
+export function linesIn(
+  { first, lines }: Pick<AuditStretch, 'first' | 'lines'>,
+  { from, to }: HeightRange,
+): PlacedLine[] {
+  return lines
+    .map((line, i) => ({ ...line, position: first + i }))
+    .filter(({ height }) => height >= from && height <= to);
+}
+
+/** The text of a format: its first line, and then lines of the list, all at once or some at a time. */
+interface AuditTable {
+  head(range: Omit<AuditRange, 'lines'> & { readonly count: number }): string;
+  rows(lines: readonly PlacedLine[]): string;
+}
+
+const TABLES: Readonly<Record<'ndjson' | 'csv', AuditTable>> = {
+  ndjson: {
+    head: ({ patient, from, to, count, total }) =>
+      `${JSON.stringify({ format: 'phr-mesh-audit-lines', version: 1, patient: toHex(patient), from, to, lines: count, total })}\n`,
+    rows: (lines) => lines.map((line) => `${JSON.stringify(rowOf(line))}\n`).join(''),
+  },
+  csv: {
+    head: () => `${COLUMNS.join(',')}\r\n`,
+    rows: (lines) =>
+      lines
+        .map(rowOf)
+        .map((row) => `${COLUMNS.map((column) => cell(row[column])).join(',')}\r\n`)
+        .join(''),
+  },
+};
+
+export const auditTable = (format: keyof typeof TABLES): AuditTable => TABLES[format];
+
+const textOf = (table: AuditTable, range: AuditRange): string =>
+  table.head({ ...range, count: range.lines.length }) + table.rows(range.lines);
 
 /** A line of JSON that says what the list is, then one for each line of it. */
-export function auditNdjson(range: AuditRange): string {
-  const { from, to, total, lines, patient } = range;
-  const head = { format: 'phr-mesh-audit-lines', version: 1, patient: toHex(patient), from, to };
-  const rows = [{ ...head, lines: lines.length, total }, ...lines.map(rowOf)];
-  return rows.map((row) => `${JSON.stringify(row)}\n`).join('');
-}
+export const auditNdjson = (range: AuditRange): string => textOf(TABLES.ndjson, range);
 
 /** RFC 4180 with a line of column names. Only ids, numbers, times and kinds: nothing that a table would execute. */
-export function auditCsv(range: AuditRange): string {
-  const rows = range.lines.map(rowOf).map((row) => COLUMNS.map((column) => cell(row[column])));
-  return [COLUMNS, ...rows].map((cells) => `${cells.join(',')}\r\n`).join('');
-}
+export const auditCsv = (range: AuditRange): string => textOf(TABLES.csv, range);
 
-function rowOf(line: AuditLine & { readonly position: number }): Row {
+function rowOf(line: PlacedLine): Row {
   const idOrNull = (id: Uint8Array | null): string | null => (id === null ? null : toHex(id));
   return {
     position: line.position,

@@ -1,6 +1,6 @@
 import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
 import type { AuditLine, Get } from '#consensus/ledger';
-import { toHex } from '#crypto';
+import { concatBytes, toHex } from '#crypto';
 import { refusalsSchema, STATE_KEYS_MAX } from '../wire/api.ts';
 import type { NodeRefusal } from '../wire/api.ts';
 import type { AuditSegment } from './audit-file.ts';
@@ -13,11 +13,13 @@ import type { CallOptions } from '../wire/deadline.ts';
 /** Lines that one request proves, with one key left for the count. */
 const SEGMENT_LINES = STATE_KEYS_MAX - 1;
 
+export type PlacedLine = AuditLine & { readonly position: number };
+
 export interface AuditList {
   readonly patient: Uint8Array;
   /** Complete up to this block: the length of the list is proven, and so is every line. */
   readonly height: number;
-  readonly lines: readonly (AuditLine & { readonly position: number })[];
+  readonly lines: readonly PlacedLine[];
 }
 
 /** What the page "Who has seen my data" shows. */
@@ -30,8 +32,18 @@ export class Audit {
 
   /** Every line about a patient, oldest first. */
   async whoHasSeen(patient: Uint8Array, options: CallOptions = {}): Promise<AuditList> {
-    const { lines, height } = await this.#collect(patient, options);
-    return { patient, height, lines: lines.map((line, position) => ({ ...line, position })) };
+    const lines: PlacedLine[] = [];
+    let height = 0;
+    for await (const stretch of this.#stretches(patient, options)) {
+      lines.push(...stretch.lines);
+      ({ height } = stretch);
+    }
+    return { patient, height, lines };
+  }
+
+  /** The same one after the other, for a list that is too long to be held. */
+  async *eachLine(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<PlacedLine> {
+    for await (const { lines } of this.#stretches(patient, options)) yield* lines;
   }
 
   /**
@@ -45,32 +57,51 @@ export class Audit {
 
   /** The same list as a file that proves itself, see `verifyAudit`. */
   async export(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
+    const pieces: Uint8Array[] = [];
+    try {
+      for await (const piece of this.exportPieces(patient, options)) pieces.push(piece);
+    } catch (error) {
+      if (error instanceof ClientError && error.code === 'contended')
+        return await this.export(patient, options);
+      throw error;
+    }
+    return concatBytes(...pieces);
+  }
+
+  /**
+   * That file piece by piece, with one proof of lines in memory at a time.
+   * @throws ClientError `contended` when the members changed on the way: the file names them first, so it is to be begun anew
+   */
+  async *exportPieces(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<Uint8Array> {
     const { chainId, state } = this.#connection;
-    const { segments } = await this.#collect(patient, options);
-    const { encodeAuditFile } = await import('./audit-file.ts');
+    const { encodeAuditOpening, encodeSegment } = await import('./audit-file.ts');
     const { collectGrants } = await import('./audit-grants.ts');
-    const grants = await collectGrants(this.#connection, patient, options);
-    return encodeAuditFile(chainId, patient, segments, grants, state.changes);
+    let named = 0;
+    for await (const { segment, total } of this.#stretches(patient, options)) {
+      if (segment.first === 0) {
+        const grants = await collectGrants(this.#connection, patient, options);
+        const segments = 1 + Math.ceil((total - segment.count) / SEGMENT_LINES);
+        named = state.changes.length;
+        yield encodeAuditOpening({ chainId, patient, grants, changes: state.changes, segments });
+      } else if (state.changes.length !== named) throw new ClientError('contended', { what: 'members' });
+      yield encodeSegment(segment);
+    }
   }
 
   /**
    * The count is read first, and with it as many lines as there were then: lines never change, so those that are
    * read under a later head are the same, and what was added meanwhile is not part of this list.
    */
-  async #collect(
+  async *#stretches(
     patient: Uint8Array,
     options: CallOptions,
-  ): Promise<{ lines: AuditLine[]; segments: AuditSegment[]; height: number }> {
+  ): AsyncGenerator<{ lines: PlacedLine[]; segment: AuditSegment; total: number; height: number }> {
     const { state } = this.#connection;
     const counted = await state.read([stateKeys.auditCount(patient)], options);
-    const hint = Math.min(readAuditCount(counted.get, patient), SEGMENT_LINES);
-    const lines: AuditLine[] = [];
-    const segments: AuditSegment[] = [];
-    let total = hint;
-    let height = 0;
+    let total = readAuditCount(counted.get, patient);
+    let [first, height] = [0, 0];
     do {
       checkAborted(options);
-      const first = lines.length;
       const count = Math.min(SEGMENT_LINES, total - first);
       const answer = await state.readWithEvidence(segmentKeys(patient, first, count), options);
       const get: Get = (key) => answer.values.get(toHex(key));
@@ -78,16 +109,16 @@ export class Audit {
         total = readAuditCount(get, patient);
         height = answer.header.height;
         // The first line came between the two reads.
-        if (count === 0 && total > 0) return await this.#collect(patient, options);
+        if (count === 0 && total > 0) continue;
       }
-      for (let i = 0; i < count; i += 1) {
+      const lines = Array.from({ length: count }, (_, i) => {
         const line = readAudit(get, patient, first + i);
         if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
-        lines.push(line);
-      }
-      segments.push({ ...answer.evidence, first, count });
-      options.onProgress?.({ what: 'read', done: lines.length, total });
-    } while (lines.length < total);
-    return { lines, segments, height };
+        return { ...line, position: first + i };
+      });
+      yield { lines, segment: { ...answer.evidence, first, count }, total, height };
+      first += count;
+      options.onProgress?.({ what: 'read', done: first, total });
+    } while (first < total);
   }
 }

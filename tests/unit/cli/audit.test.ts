@@ -1,11 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { toHex } from '#crypto';
-import { verifyAudit } from '#node/client';
+import { decode, encode, toHex } from '#crypto';
+import { auditCsv, auditNdjson, auditRange, verifyAudit } from '#node/client';
+import type { Backend } from '#crypto';
 import type { VerifiedAudit } from '#node/client';
+import { countAudit } from '../../../node/cli/audit-render.ts';
 import { everything, NOVEMBER, openClinic, readings } from '../client/clinic.ts';
+import { growAudit } from '../client/old-lists.ts';
 import { faultsByFhir, faultsByMedplum } from '../records/hl7.ts';
 import { phr } from './run-phr.ts';
 
@@ -16,6 +20,8 @@ describe('phr audit', () => {
   const run = (...words: string[]) => phr(['audit', ...words, '--genesis', 'genesis.cbor'], { cwd });
   let audit: VerifiedAudit;
   let access: string;
+  let long: Uint8Array;
+  let judge: { backend: Backend; genesis: Uint8Array };
 
   beforeAll(async () => {
     const { network, maria, alice, bob } = await openClinic();
@@ -38,6 +44,10 @@ describe('phr audit', () => {
     writeFileSync(join(cwd, 'receipt.json'), shared.receipts[0]!);
     writeFileSync(join(cwd, 'audit.cbor'), file);
     writeFileSync(join(cwd, 'cut.json'), shared.receipts[0]!.subarray(1));
+    growAudit(network, maria.keys.id, 2_000);
+    long = await maria.audit.export(maria.keys.id);
+    writeFileSync(join(cwd, 'long.cbor'), long);
+    judge = { backend: network.backend, genesis: network.genesisBytes };
   });
   afterAll(() => rmSync(cwd, { recursive: true, force: true }));
 
@@ -155,6 +165,53 @@ describe('phr audit', () => {
       }
     },
   );
+
+  it('reads a long audit one proof at a time, with progress; it is one canonical value, as ever', async () => {
+    expect(Buffer.from(encode(decode(long, long.length))).equals(long)).toBe(true);
+    const lengths: number[] = [];
+    const read = (at: number, length: number): Uint8Array => (
+      lengths.push(length),
+      long.subarray(at, at + length)
+    );
+    const shown: string[] = [];
+    const file = { ...judge, source: { size: long.length, read } };
+    expect(await countAudit(file, {}, { show: (line) => shown.push(line()) })).toMatchObject({
+      total: 2_000,
+    });
+    expect(Math.max(...lengths)).toBeLessThan(long.length / 3);
+    expect(shown[0]).toMatch(/ 2\d %.* 511 lines verified$/);
+    const range = auditRange(verifyAudit(judge.backend, judge.genesis, long));
+    expect((await run('export', 'long.cbor')).out).toBe(auditNdjson(range));
+    expect((await run('export', 'long.cbor', '--format', 'csv')).out).toBe(
+      auditCsv(range).replaceAll('\r', ''),
+    );
+  });
+
+  it('writes no line of a file that is cut short or goes on', async () => {
+    for (const bytes of [
+      long.subarray(0, -1),
+      long.subarray(0, long.length / 2),
+      Buffer.concat([long, Buffer.of(0)]),
+      Buffer.of(),
+    ]) {
+      writeFileSync(join(cwd, 'wrong.cbor'), bytes);
+      expect(await run('export', 'wrong.cbor')).toMatchObject({ code: 1, out: '' });
+    }
+  });
+
+  it('leaves no half of a table when it is stopped, at whatever moment', async () => {
+    const words = ['audit', 'export', 'long.cbor', '--genesis', 'genesis.cbor', '--out', 'long.ndjson'];
+    for (const turns of [1, 4, 7]) {
+      const stop = new AbortController();
+      const running = phr(words, { cwd, signal: stop.signal });
+      for (let i = 0; i < turns; i += 1) await setImmediate();
+      stop.abort();
+      expect((await running).code).toBe(130);
+      expect(readdirSync(cwd).filter((name) => name.startsWith('long.'))).toEqual(['long.cbor']);
+    }
+    expect((await phr(words, { cwd })).code).toBe(0);
+    expect((await run('compare', 'long.cbor', 'long.ndjson')).code).toBe(0);
+  });
 
   it('answers a verb, format or number of files that it does not know with 2', async () => {
     for (const words of [

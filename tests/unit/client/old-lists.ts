@@ -1,5 +1,5 @@
 import { encode, sha256 } from '#crypto';
-import { listCountKey, listItemKey, readCount, readItem } from '#consensus/ledger';
+import { listCountKey, listItemKey, readAudit, readCount, readItem, stateKeys } from '#consensus/ledger';
 import type { ListName } from '#consensus/ledger';
 import type { FakeNetwork } from './fake-node.ts';
 
@@ -37,4 +37,16 @@ export function grow(
   network.state = network.state.with(changes);
   network.commit([]);
   return newest;
+}
+
+/** Fills a patient's audit list with copies of its newest line, each of a transaction of its own. */
+export function growAudit(network: FakeNetwork, patient: Uint8Array, lines = ENTRIES): void {
+  const count = readCount((key) => network.state.get(key), 'audit', patient);
+  const line = network.state.get(stateKeys.audit(patient, count - 1))!;
+  const { transaction } = readAudit((key) => network.state.get(key), patient, count - 1)!;
+  const changes: [Uint8Array, Uint8Array][] = [[stateKeys.auditCount(patient), encode([lines])]];
+  for (let at = count; at < lines; at++)
+    changes.push([stateKeys.audit(patient, at), copyOf(line, transaction, sha256(encode(['audit', at])))]);
+  network.state = network.state.with(changes);
+  network.commit([]);
 }

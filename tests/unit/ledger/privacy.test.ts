@@ -1,3 +1,4 @@
+import { buffer } from 'node:stream/consumers';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { CID, decode, encode, sha256, toBase64Url, toHex, utf8 } from '#crypto';
 import { decodeBlock } from '#consensus';
@@ -11,8 +12,8 @@ import {
 } from '#consensus/ledger';
 import { admit, everything, NOVEMBER, openClinic } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
-import { auditRange, verifyAudit } from '#node/client';
-import { AUDIT_FORMATS, renderAudit } from '../../../node/cli/audit-render.ts';
+import { verifyAudit } from '#node/client';
+import { AUDIT_FORMATS, countAudit, renderAudit } from '../../../node/cli/audit-render.ts';
 
 /** What must not be on the ledger in any form: a name, a number, a diagnosis, a code, a keyword, reasons, a condition. */
 const CANARIES = [
@@ -136,10 +137,15 @@ describe('the whole ledger of a played scenario', () => {
     const file = await maria.audit.export(maria.keys.id);
     const audit = verifyAudit(network.backend, network.genesisBytes, file);
     expect(audit.lines.length).toBeGreaterThan(10);
-    const range = auditRange(audit);
+    const source = {
+      size: file.length,
+      read: (at: number, length: number) => file.subarray(at, at + length),
+    };
+    const given = { backend: network.backend, genesis: network.genesisBytes, source };
+    const counted = await countAudit(given, {});
     expect(found(file)).toEqual([]);
     for (const format of AUDIT_FORMATS) {
-      const bytes = await renderAudit(audit, range, format, network.chainId);
+      const bytes = await buffer(renderAudit(given, counted, format));
       expect(bytes.length).toBeGreaterThan(1000);
       // The months of the lines' own times are there to be read.
       expect(found(bytes).filter((canary) => canary !== NOVEMBER)).toEqual([]);
