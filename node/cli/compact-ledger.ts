@@ -19,6 +19,8 @@ import { progressLine } from './progress-line.ts';
 import type { LongWork } from './progress-line.ts';
 
 const COMPACTED_PAGES = /^compacted-\d+\.pages$/;
+/** The rows come in order, so nothing is gained by more at a time, and each takes ten times its bytes in memory. */
+const STATE_STEP_BYTES = 2 * 1024 * 1024;
 
 /** Bytes of a part of the ledger. */
 export interface Compacted {
@@ -93,7 +95,7 @@ async function copyState(
   const head = store.head();
   if (head === undefined) return;
   const { stateRoot } = decodeBlock(head.block).header;
-  const limits = { heldBytesMax: 0, ...(stepBytes === undefined ? {} : { sortedBytesMax: stepBytes }) };
+  const limits = { heldBytesMax: 0, sortedBytesMax: stepBytes ?? STATE_STEP_BYTES };
   show?.(() => 'state: reading the newest blocks');
   const state = new StateKeeper({ store, limits: { heldBytesMax: 0 } }).open(stateRoot);
   const pages = openStatePages(directory, name);

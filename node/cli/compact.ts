@@ -1,5 +1,6 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import process from 'node:process';
 import { DATABASE_FILE, DiskSpace, lockDirectory } from '#storage';
 import { dataLayout, loadConfig } from '../config.ts';
 import { EXIT, flagOption, requiredOption, UsageError } from './command.ts';
@@ -32,6 +33,9 @@ async function compact({ values, io }: CommandArgs): Promise<ExitCode> {
   const { dataDir } = loadConfig(resolve(io.cwd, requiredOption(values, 'config')));
   const { ledger, lock } = dataLayout(dataDir);
   if (!existsSync(join(ledger, DATABASE_FILE))) throw new UsageError('the node has no ledger yet');
+  // The node could not open files that root has made.
+  if (statSync(ledger).uid !== (process.getuid?.() ?? 0))
+    throw new UsageError('nothing was changed: run this as the user of the node, who owns its ledger');
   const isJson = flagOption(values, 'json');
   const release = lockDirectory(lock);
   try {

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { sha256, toHex, uint32 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { StateKeeper } from '#node/runtime';
@@ -134,6 +134,9 @@ describe('phr compact', () => {
       err: expect.stringMatching(/another process/),
     });
     release();
+    const asAnother = vi.spyOn(process, 'getuid').mockReturnValue(statSync(ledger).uid + 1);
+    expect((await phr(['compact', '--config', config])).err).toContain('as the user of the node');
+    asAnother.mockRestore();
     const { code, out } = await phr(['compact', '--config', config, '--json']);
     const { parts, aside } = JSON.parse(out) as {
       parts: { before: number; after: number }[];
