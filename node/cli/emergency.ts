@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fromHex, toHex } from '#crypto';
 import { EMERGENCY_REASONS, EMERGENCY_VERDICTS, verdictOf } from '#consensus/ledger';
+import { mapConcurrently } from '#node/client';
 import type { PhrClient } from '#node/client';
 import {
   EXIT,
@@ -27,16 +28,19 @@ type Verb = (client: PhrClient, args: Args) => Promise<ExitCode>;
 
 /** What concerns the reader, newest first, with what she is to do about it. */
 const list: Verb = async (client, { values, io }) => {
-  const notices = await client.emergencies.notices({ signal: io.signal });
+  const { signal } = io;
+  const limit = numberOption(values, 'limit', { min: 1, max: 999_999_999 });
+  const { entries: notices, older } = await client.emergencies.newest({
+    signal,
+    ...(limit ? { limit } : {}),
+  });
+  if (older > 0) io.err(`${older} older ones were not looked at: leave --limit out to see all\n`);
   // One block each; a reason that is damaged or out of reach hides no emergency.
-  const texts = await Promise.all(
-    notices.map(async ({ emergency }) => {
-      const reason = await client.emergencies
-        .reason(emergency.id, { signal: io.signal })
-        .catch(() => undefined);
-      return reason?.kind === 'text' ? reason.text : null;
-    }),
-  );
+  const texts = await mapConcurrently(notices, async ({ emergency }) => {
+    if (emergency.text === null) return null;
+    const reason = await client.emergencies.reason(emergency.id, { signal }).catch(() => undefined);
+    return reason?.kind === 'text' ? reason.text : null;
+  });
   const lines = notices.map(({ emergency, duty }, i) => ({
     emergency: toHex(emergency.id),
     duty,
@@ -51,7 +55,7 @@ const list: Verb = async (client, { values, io }) => {
     reviews: emergency.reviews.map(({ by, verdict }) => ({ by: toHex(by), verdict })),
   }));
   if (flagOption(values, 'json')) io.out(`${JSON.stringify(lines)}\n`);
-  else if (lines.length === 0) io.out('no emergency concerns you (proven)\n');
+  else if (lines.length + older === 0) io.out('no emergency concerns you (proven)\n');
   else
     for (const { emergency, duty, phase, reason, text, patient, time, verdict } of lines)
       io.out(
@@ -168,7 +172,7 @@ of the same institution countersigns within an hour, and until it ends enough in
 The patient is told of every step.
 
   list         emergencies that concern you, why the doctor asked, and what you are to do: know, countersign or review
-               (proven complete)
+               (proven complete); [--limit <n>] looks at the newest so many only
   ask          by a doctor: --patient <id> --reason <${EMERGENCY_REASONS.join(' | ')}> --text <why; the patient, their doctors and reviewers can read it>
                [--minutes <n>] for how long (default ${MINUTES_DEFAULT}, at most ${MINUTES_MAX})
   countersign  by an administrator of the doctor's institution: --emergency <id>
@@ -186,6 +190,7 @@ The patient is told of every step.
     reason: { type: 'string' },
     text: { type: 'string' },
     minutes: { type: 'string' },
+    limit: { type: 'string' },
     verdict: { type: 'string' },
     keyword: { type: 'string', multiple: true },
     out: { type: 'string' },
