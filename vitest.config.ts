@@ -32,6 +32,7 @@ const THOROUGH = [
   'tests/unit/cli/import-export.test.ts',
   'tests/unit/cli/import-undo.test.ts',
   'tests/unit/cli/export-files.test.ts',
+  'tests/unit/cli/export-break.test.ts',
   'tests/unit/cli/upkeep.test.ts',
   'tests/unit/gateway/seldom.test.ts',
   'tests/unit/gateway/soak.test.ts',

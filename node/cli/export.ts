@@ -23,8 +23,8 @@ export const exportCommand: Command = {
   usage: `${PERSON_USAGE} --out <file> [--format <format>] [--patient <id> | --grant <id>] [--from <YYYY-MM>] [--to <YYYY-MM>] [--patience <minutes>] [--json]`,
   help: `
 Opens the records on this machine and writes one file (for bulk a folder), in the clear: keep it as you would keep the paper. Exports of
-somebody else's records are reported on the ledger. Until the file is whole, what was opened lies sealed beside it and takes as much room again:
-after a break the same command goes on with the rest.
+somebody else's records are reported on the ledger. Until the file is whole, what was opened lies sealed beside it
+and takes as much room again: after a break the same command goes on with the rest.
 ${PERSON_HELP}
   --out <file>               where it goes; not overwritten
   --format <format>          bundle (default): a FHIR collection, every resource byte for byte as it was kept

@@ -2,13 +2,12 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CATEGORIES, importBundle, monthsBetween, parseBundle } from '#node/records';
+import { importBundle, monthsBetween, parseBundle } from '#node/records';
 import { toHex } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
-import type { PhrClient, Progress } from '#node/client';
+import type { PhrClient } from '#node/client';
 import { writeWhole } from '../../../node/cli/export-run.ts';
 import type { ExportFormat, ExportReport, ExportRun } from '../../../node/cli/export-run.ts';
-import { ExportSpool } from '../../../node/cli/export-spool.ts';
 import { emptyReport, readCheckpoint, runImport } from '../../../node/cli/import-run.ts';
 import type { ImportProgress } from '../../../node/cli/import-run.ts';
 import { ProgressDisplay, progressLine } from '../../../node/cli/progress-line.ts';
@@ -216,69 +215,6 @@ describe('an export out of the network', () => {
     const { report } = await exportAs(alice, 'ndjson');
     expect(report.records).toBeGreaterThan(200);
     expect(await exports()).toBeGreaterThan(before);
-  });
-
-  /** Ctrl-C when so many records are there. */
-  const brokenAt = async (client: PhrClient, count: number): Promise<void> => {
-    const stop = new AbortController();
-    const onProgress = ({ what, done }: Progress): void =>
-      void (what === 'opened' && done >= count && stop.abort());
-    await expect(
-      exportAs(client, 'bundle', { options: { signal: stop.signal, onProgress } }),
-    ).rejects.toThrow(/abort/);
-  };
-
-  it('that is broken off keeps nothing in the clear, opens and reports only the rest, and has the same bytes', async () => {
-    const { maria, alice } = clinic;
-    const whole = await exportAs(alice, 'bundle');
-    for (const count of [1, REPORT_RECORDS_MAX + 1, 2 * REPORT_RECORDS_MAX + 1]) await brokenAt(alice, count);
-    expect(readFileSync(join(folder, 'spool'), 'latin1')).not.toMatch(/Luna|resourceType|fhir/);
-    const { length } = (await maria.audit.whoHasSeen(maria.keys.id)).lines;
-    expect(await exportAs(alice, 'bundle')).toEqual(whole);
-    const lines = (await maria.audit.whoHasSeen(maria.keys.id)).lines.slice(length);
-    const reported = lines.flatMap(({ action, records }) => (action === 'export' ? records : []));
-    expect(reported).toHaveLength(whole.report.records - 2 * REPORT_RECORDS_MAX);
-  });
-
-  it('leaves out what was erased during a break', async () => {
-    const { maria } = clinic;
-    const patient = maria.keys.id;
-    await brokenAt(maria, 3 * REPORT_RECORDS_MAX + 1);
-    const { hits } = await maria.records.search({ patient, categories: CATEGORIES, keywords: '*', months });
-    const first = hits.find(
-      ({ compartment }, i) => i < REPORT_RECORDS_MAX && compartment.category !== 'demographics',
-    );
-    await clinic.network.client(maria.keys).erasure.erase(patient, [first!.recordId]);
-    const goneOn = await exportAs(clinic.network.client(maria.keys), 'bundle');
-    expect(goneOn.report.records).toBe(hits.length - 1);
-    expect(goneOn).toEqual(await exportAs(maria, 'bundle'));
-  });
-
-  it('takes nothing from the spool of another person or grant, and refuses one that is in use or damaged', () => {
-    const { maria, alice } = clinic;
-    const file = join(folder, 'other spool');
-    const large = new Uint8Array(600_000).fill(7);
-    const found = (keys: typeof maria.keys, grant?: Uint8Array): number | undefined => {
-      const spool = new ExportSpool(file, keys, grant);
-      try {
-        return spool.get('name')?.length;
-      } finally {
-        spool.close({ isKept: true });
-      }
-    };
-    const spool = new ExportSpool(file, maria.keys);
-    spool.put([['name', large]]);
-    expect(() => found(maria.keys)).toThrow(/under way/);
-    spool.close({ isKept: true });
-    expect([found(maria.keys), found(alice.keys), found(maria.keys, large.slice(0, 32))]).toEqual([
-      large.length,
-      undefined,
-      undefined,
-    ]);
-    writeFileSync(file, readFileSync(file).fill(0, 300_000, 300_100));
-    expect(() => found(maria.keys)).toThrow(/damaged: delete it/);
-    writeFileSync(file, 'something else');
-    expect(() => found(maria.keys)).toThrow(/damaged: delete it/);
   });
 
   it('of a summary is one document about the patient of the record', async () => {
