@@ -1,21 +1,60 @@
-import { beforeAll, expect, test } from 'vitest';
-import { sha256, uint32 } from '#crypto';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { toHex, wrapRoot } from '#crypto';
+import { readAuditCount, readNextSequence } from '#consensus/ledger';
 import { CHAIN_BLOCKS_MAX } from '#node/client';
+import { dataLayout } from '#node/config';
+import { openJournal } from '#storage';
+import { CALL_MAPS } from '../../../dashboard/app/worker/calls.ts';
+import { phrCommandLine } from '../../../node/cli/phr.ts';
 import { FIRST_PAGES } from '../../bench/first-pages.ts';
 import { browser, contextOf } from '../../bench/worker-context.ts';
 import type { Spent } from '../../bench/worker-context.ts';
-import { admit, openClinic } from './clinic.ts';
+import { writeLedger, writeNodeFiles } from '../cli/node-disk.ts';
+import { COMMANDS, FULL_COMMANDS, FULL_PAGES, MEGABYTES_MAX, PAGES, UNMEASURED } from './age-ceilings.ts';
+import type { Ceiling } from './age-ceilings.ts';
+import type { Task } from './age-device.ts';
+import { openMeter } from './age-meter.ts';
 import type { FakeNetwork } from './fake-node.ts';
+import { ENTRIES } from './old-lists.ts';
+import {
+  addKeys,
+  BLOCKS,
+  fillLists,
+  idleUntil,
+  IS_FULL,
+  KEYS,
+  liveLong,
+  openOldClinic,
+  RECORDS,
+} from './old-network.ts';
+import type { OldClinic } from './old-network.ts';
 
-/** How old the network becomes; `AGE=50` makes it 50,000 blocks and a million keys. */
-const AGE = Number(process.env['AGE'] ?? 1);
-const BLOCKS = 1_000 * AGE;
-const KEYS = 20_000 * AGE;
 /** Proofs grow with the logarithm of the state. */
 const BYTES_GROWTH_MAX = 2;
 const REQUESTS_MORE_MAX = 2;
+/** Whoever reads all blocks is noticed long before they are all there. */
+const SOME_BLOCKS = 1_000;
+const HONEST = { chainBlocksMax: CHAIN_BLOCKS_MAX };
+/** For what hangs with `AGE=full`. */
+const LONG_MS = 3_600_000;
+const ROLES: Readonly<Record<string, string>> = {
+  olga: 'patient',
+  rita: 'researcher',
+  ada: 'auditor',
+  dora: 'doctor',
+  bob: 'doctor',
+};
 
+const cwd = mkdtempSync(join(tmpdir(), 'phr-age-'));
+let clinic: OldClinic;
 let network: FakeNetwork;
+let meter: Awaited<ReturnType<typeof openMeter>>;
+let node: ReturnType<typeof writeNodeFiles>;
+const ids: Record<string, string> = {};
 const young = new Map<string, Spent>();
 
 async function spentOn([, name, open]: (typeof FIRST_PAGES)[number]): Promise<Spent> {
@@ -28,17 +67,6 @@ async function spentOn([, name, open]: (typeof FIRST_PAGES)[number]): Promise<Sp
   return spent;
 }
 
-beforeAll(async () => {
-  ({ network } = await openClinic());
-  await admit(network, 'ada', 'auditor');
-  for (const page of FIRST_PAGES) young.set(page[0], await spentOn(page));
-  while (network.height < BLOCKS) network.commit([]);
-  // Of other people: written into the state directly, so that it takes a second.
-  network.state = network.state.with(Array.from({ length: KEYS }, (_, i) => [sha256(uint32(i)), uint32(i)]));
-  network.commit([]);
-  while (network.directory.lists.newest() === undefined);
-});
-
 async function excessOf(page: (typeof FIRST_PAGES)[number]): Promise<string[]> {
   const [old, before] = [await spentOn(page), young.get(page[0])!];
   return [
@@ -47,11 +75,142 @@ async function excessOf(page: (typeof FIRST_PAGES)[number]): Promise<string[]> {
   ];
 }
 
-test.each(FIRST_PAGES)('%s asks hardly more of an old network than of a young one', async (...page) => {
-  expect(await excessOf(page)).toEqual([]);
+beforeAll(async () => {
+  clinic = await openOldClinic();
+  ({ network } = clinic);
+  ids['$record'] = toHex(await liveLong(clinic));
+  network.tampering = HONEST;
+  for (const page of FIRST_PAGES) young.set(page[0], await spentOn(page));
+  idleUntil(network, network.height + SOME_BLOCKS);
+  meter = await openMeter(network);
+  node = writeNodeFiles(network, cwd, meter.ports[0]);
+}, LONG_MS);
+afterAll(async () => {
+  await meter.close();
+  rmSync(cwd, { recursive: true });
 });
 
 test('control: a page that has to read the blocks asks more', async () => {
-  network.tampering = { isWithoutDirectory: true, chainBlocksMax: CHAIN_BLOCKS_MAX };
-  expect(await excessOf(FIRST_PAGES[1]!)).toHaveLength(2);
+  network.tampering = { ...HONEST, isWithoutDirectory: true };
+  const excess = await excessOf(FIRST_PAGES[1]!);
+  network.tampering = HONEST;
+  expect(excess).toHaveLength(2);
+});
+
+describe('with many blocks and keys', () => {
+  beforeAll(async () => {
+    // Each command on a disk with a million keys takes as long as all the rest.
+    if (!IS_FULL) writeLedger(network, node.ledger);
+    idleUntil(network, BLOCKS);
+    addKeys(network, KEYS);
+    if (IS_FULL) writeLedger(network, node.ledger);
+  }, LONG_MS);
+
+  test.each(FIRST_PAGES)('%s asks hardly more of an old network than of a young one', async (...page) => {
+    expect(await excessOf(page)).toEqual([]);
+  });
+});
+
+describe('with long lists and a long life as well', { timeout: LONG_MS }, () => {
+  const homeOf = (who: string): number => (['bob', 'rita', 'administrator 1 0'].includes(who) ? 1 : 0);
+  const urlOf = (who: string): string => `http://127.0.0.1:${meter.ports[homeOf(who)]}`;
+
+  async function over(
+    task: Task,
+    [requests, kilobytes, megabytes = MEGABYTES_MAX]: Ceiling,
+  ): Promise<string[]> {
+    const { failure, ...cost } = await meter.costOf(task);
+    const ceiling = { requests, kilobytes, megabytes };
+    const names = (['requests', 'kilobytes', 'megabytes'] as const).filter(
+      (name) => cost[name] > ceiling[name],
+    );
+    return [failure ?? [], names.map((name) => `${cost[name]} ${name}`)].flat();
+  }
+
+  beforeAll(async () => {
+    const grant = await fillLists(clinic);
+    Object.assign(ids, {
+      $grant: grant,
+      $olga: toHex(clinic.olga.keys.id),
+      $dora: toHex(clinic.dora.keys.id),
+    });
+    writeFileSync(join(cwd, 'passphrase'), 'a long enough passphrase');
+    for (const who of ['olga', 'administrator 1 0']) {
+      const { root } = network.person(who);
+      writeFileSync(join(cwd, who), await wrapRoot({ root, passphrase: 'a long enough passphrase' }));
+    }
+    // A node that has run has a journal and accounts.
+    const { journal, accounts } = dataLayout(node.dataDir);
+    const votes = openJournal(journal);
+    await votes.rewrite([new Uint8Array(1)]);
+    await votes.close();
+    mkdirSync(dirname(accounts));
+    using database = new DatabaseSync(accounts);
+    database.exec('CREATE TABLE wraps (box BLOB)');
+  });
+
+  test('control: what is over a ceiling is named', async () => {
+    const words = ['status', '--config', node.config];
+    const excess = await over({ words, cwd, nowMs: network.timeMs }, [0, 0, Number.NEGATIVE_INFINITY]);
+    expect(excess.map((one) => one.split(' ')[1])).toEqual(['requests', 'kilobytes', 'megabytes']);
+  });
+
+  test('the network is as old as is said', () => {
+    const [get, patient] = [(key: Uint8Array) => network.state.get(key), clinic.olga.keys.id];
+    expect(network.height).toBeGreaterThan(BLOCKS);
+    expect(readAuditCount(get, patient)).toBe(ENTRIES);
+    expect(readNextSequence(get, patient, patient)).toBeGreaterThanOrEqual(RECORDS);
+  });
+
+  test.for([...PAGES, ...(IS_FULL ? FULL_PAGES : [])])(
+    '%s: %s stays under its ceilings',
+    async ([who, call, given, ...ceiling]) => {
+      const input: unknown =
+        given && JSON.parse(JSON.stringify(given).replaceAll(/\$[a-z]+/g, (name) => ids[name] ?? ''));
+      const nodeId = toHex(network.nodes[homeOf(who)]!.id);
+      const session = {
+        name: who,
+        role: ROLES[who] ?? 'administrator',
+        baseUrl: urlOf(who),
+        nodeId,
+        genesis: network.genesisBytes,
+      };
+      expect(
+        await over({ call, input, nowMs: network.timeMs, ...(who === 'then' ? {} : { session }) }, ceiling),
+      ).toEqual([]);
+    },
+  );
+
+  test.for([...COMMANDS, ...(IS_FULL ? FULL_COMMANDS : [])])(
+    '%s: phr %s stays under its ceilings',
+    async ([who, line, ...ceiling]) => {
+      const person = [
+        '--node',
+        urlOf(who),
+        '--genesis',
+        'genesis.cbor',
+        '--keystore',
+        who,
+        '--passphrase-file',
+        'passphrase',
+      ];
+      const words = [
+        ...line.split(' '),
+        ...(who === '' ? [] : who === 'node' ? ['--config', node.config] : person),
+      ];
+      expect(await over({ words, cwd, nowMs: network.timeMs }, ceiling)).toEqual([]);
+    },
+  );
+});
+
+test('every call of a page and every command has a ceiling, or a reason why not', async () => {
+  const maps = await Promise.all(Object.values(CALL_MAPS).map((load) => load()));
+  const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
+  const named = new Set([
+    ...[...PAGES, ...FULL_PAGES].map(([, call]) => call),
+    ...[...COMMANDS, ...FULL_COMMANDS].map(([, words]) => words.split(' ')[0]),
+    ...Object.values(UNMEASURED).flatMap((names) => names.split(/\s+/)),
+  ]);
+  const all = [...maps.flatMap((calls) => Object.keys(calls)), ...commands.map(({ name }) => name)];
+  expect(all.filter((name) => !named.has(name) && !named.has(name.replace(/\..*/, '.*')))).toEqual([]);
 });
