@@ -1,4 +1,8 @@
 import { stateKeys } from '#consensus/ledger';
+import { STATE_KEYS_MAX } from '../wire/api.ts';
+
+/** Lines that one request proves, with one key left for the count. */
+export const SEGMENT_LINES = STATE_KEYS_MAX - 1;
 
 /** State keys that a segment proves, in the order in which they were asked. */
 export function segmentKeys(patient: Uint8Array, first: number, count: number): Uint8Array[] {

@@ -1,17 +1,17 @@
 import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
 import type { AuditLine, Get } from '#consensus/ledger';
-import { concatBytes, toHex } from '#crypto';
-import { refusalsSchema, STATE_KEYS_MAX } from '../wire/api.ts';
+import { toHex } from '#crypto';
+import { refusalsSchema } from '../wire/api.ts';
 import type { NodeRefusal } from '../wire/api.ts';
 import type { AuditSegment } from './audit-file.ts';
-import { segmentKeys } from './audit-segment.ts';
+import { SEGMENT_LINES, segmentKeys } from './audit-segment.ts';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import { checkAborted } from '../wire/deadline.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 
-/** Lines that one request proves, with one key left for the count. */
-const SEGMENT_LINES = STATE_KEYS_MAX - 1;
+/** Fetched by who wants a file: the patient's first page has no use for it. */
+const writing = () => import('./audit-writing.ts');
 
 export type PlacedLine = AuditLine & { readonly position: number };
 
@@ -57,15 +57,7 @@ export class Audit {
 
   /** The same list as a file that proves itself, see `verifyAudit`. */
   async export(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
-    const pieces: Uint8Array[] = [];
-    try {
-      for await (const piece of this.exportPieces(patient, options)) pieces.push(piece);
-    } catch (error) {
-      if (error instanceof ClientError && error.code === 'contended')
-        return await this.export(patient, options);
-      throw error;
-    }
-    return concatBytes(...pieces);
+    return await (await writing()).wholeAudit(() => this.exportPieces(patient, options));
   }
 
   /**
@@ -73,19 +65,12 @@ export class Audit {
    * @throws ClientError `contended` when the members changed on the way: the file names them first, so it is to be begun anew
    */
   async *exportPieces(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<Uint8Array> {
-    const { chainId, state } = this.#connection;
-    const { encodeAuditOpening, encodeSegment } = await import('./audit-file.ts');
-    const { collectGrants } = await import('./audit-grants.ts');
-    let named = 0;
-    for await (const { segment, total } of this.#stretches(patient, options)) {
-      if (segment.first === 0) {
-        const grants = await collectGrants(this.#connection, patient, options);
-        const segments = 1 + Math.ceil((total - segment.count) / SEGMENT_LINES);
-        named = state.changes.length;
-        yield encodeAuditOpening({ chainId, patient, grants, changes: state.changes, segments });
-      } else if (state.changes.length !== named) throw new ClientError('contended', { what: 'members' });
-      yield encodeSegment(segment);
-    }
+    yield* (await writing()).auditPieces(
+      this.#connection,
+      patient,
+      this.#stretches(patient, options),
+      options,
+    );
   }
 
   /**
