@@ -82,7 +82,8 @@ export const PAGES: readonly Page[] = [
   ['administrator 0 0', 'administrator.moves', NONE, 20, 80],
   ['ada', 'auditor.waiting', NONE, 20, 100],
   ['ada', 'auditor.events', { filter: EVENTS, shown: 50 }, 80, 810],
-  ['ada', 'auditor.activity', NONE, 590, 7_500],
+  // Its memory depends on the moment of the look: 17 to 84 MB were seen.
+  ['ada', 'auditor.activity', NONE, 590, 7_500, 128],
   ['ada', 'auditor.emergencies', PAGE, 30, 220],
 ];
 
