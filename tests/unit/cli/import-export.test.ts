@@ -6,14 +6,15 @@ import { importBundle, monthsBetween, parseBundle } from '#node/records';
 import { toHex } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { PhrClient } from '#node/client';
-import { runExport, writeWhole } from '../../../node/cli/export-run.ts';
-import type { ExportFormat, ExportReport } from '../../../node/cli/export-run.ts';
+import { writeWhole } from '../../../node/cli/export-run.ts';
+import type { ExportFormat, ExportReport, ExportRun } from '../../../node/cli/export-run.ts';
 import { emptyReport, readCheckpoint, runImport } from '../../../node/cli/import-run.ts';
 import type { ImportProgress } from '../../../node/cli/import-run.ts';
 import { ProgressDisplay, progressLine } from '../../../node/cli/progress-line.ts';
 import { admit, openClinic } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
 import { BUNDLES, entriesOf } from '../records/synthea.ts';
+import { exportIn } from './export-to.ts';
 import { phr } from './run-phr.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-import-'));
@@ -59,13 +60,9 @@ const importAs = async (
   };
 };
 
-const exportAs = async (
-  client: PhrClient,
-  format: ExportFormat,
-  init: Partial<Parameters<typeof runExport>[0]> = {},
-) => {
+const exportAs = async (client: PhrClient, format: ExportFormat, init: Partial<ExportRun> = {}) => {
   const parts: Uint8Array[] = [];
-  const report: ExportReport = await runExport({
+  const report: ExportReport = await exportIn(folder, {
     client,
     format,
     patient: clinic.maria.keys.id,
