@@ -139,9 +139,9 @@ describe('what people type into a browser', () => {
     });
     await go(page, `/patient/requests/${toHex(request)}`);
     await page.getByText(typed.word('asked')).waitFor();
-    await page.getByLabel(say('patient.request.reason')).fill(typed.word('reason'));
+    await page.getByLabel(say('sharing.request.reason')).fill(typed.word('reason'));
     await button(page, 'Refuse');
-    await page.getByText(say('patient.requests.status.refused'), { exact: true }).waitFor();
+    await page.getByText(say('sharing.request.status.refused'), { exact: true }).waitFor();
     await page.context().close();
   });
 

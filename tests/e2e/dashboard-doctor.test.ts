@@ -176,8 +176,8 @@ describe('a doctor in charge', () => {
     await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
     await page.getByRole('link', { name: 'Telephone call' }).click();
     await page.getByText('Palpitations in the evening.').waitFor();
-    await page.getByRole('link', { name: say('patient.record.node') }).click();
-    await page.getByText(say('patient.node.cipher')).waitFor();
+    await page.getByRole('link', { name: say('record.node') }).click();
+    await page.getByText(say('record.node.cipher')).waitFor();
     expect(await page.locator('main').innerText()).not.toContain('Palpitations');
   });
 
@@ -186,12 +186,12 @@ describe('a doctor in charge', () => {
     await signIn(hers, 'maria', PASSPHRASE);
     await hers.waitForURL((url) => url.pathname === '/patient');
     const write = async (page: Page, text: string): Promise<void> => {
-      await page.getByLabel(say('patient.messages.text')).focus();
+      await page.getByLabel(say('contact.text')).focus();
       await page.keyboard.type(text);
       await page.keyboard.press('Tab');
       await page.keyboard.press('Enter');
       await page.getByRole('log').getByText(text).waitFor();
-      expect(await page.getByLabel(say('patient.messages.text')).inputValue()).toBe('');
+      expect(await page.getByLabel(say('contact.text')).inputValue()).toBe('');
     };
     await hers.getByRole('link', { name: say('doctor.messages.title'), exact: true }).click();
     await hers.getByRole('link', { name: 'Alice Brunner' }).click();
@@ -219,15 +219,15 @@ describe('a doctor in charge', () => {
     await go(alice, `/doctor/delegations/new?patient=${patient}`);
     await next(alice);
     await alice
-      .getByLabel(say('patient.share.who.label'))
+      .getByLabel(say('sharing.new.who.label'))
       .selectOption({ label: 'Bob Okoye (Cardiology, east)' });
     await next(alice);
     await alice.getByLabel(say('clinical.category.laboratory')).check();
     await next(alice);
-    await alice.getByLabel(say('patient.share.message')).fill('Please watch the potassium.');
+    await alice.getByLabel(say('sharing.new.message')).fill('Please watch the potassium.');
     await next(alice);
     expect(await alice.locator('dl.summary').innerText()).toContain('KELLER, Maria');
-    await alice.getByRole('button', { name: say('patient.share.sign') }).click();
+    await alice.getByRole('button', { name: say('sharing.new.sign') }).click();
     await alice.getByText(say('doctor.delegate.done')).waitFor();
 
     const bob = await doctorAt('bob', 'east');
@@ -265,10 +265,10 @@ describe('a doctor in charge', () => {
     await stranger.goto('/verify');
     const name = 'receipt.json';
     const file = (buffer: Buffer) => ({ name, mimeType: 'application/json', buffer });
-    await stranger.getByLabel(say('patient.file.title')).setInputFiles(file(readFileSync(receipt)));
+    await stranger.getByLabel(say('record.file.title')).setInputFiles(file(readFileSync(receipt)));
     await stranger.getByText('receipt.json holds').waitFor();
     const changed = readFileSync(receipt, 'utf8').replace(/"height":(\d)/, '"height":9$1');
-    await stranger.getByLabel(say('patient.file.title')).setInputFiles(file(Buffer.from(changed)));
+    await stranger.getByLabel(say('record.file.title')).setInputFiles(file(Buffer.from(changed)));
     await stranger.getByText(say('public.verify.not')).waitFor();
     await context.close();
 
@@ -293,7 +293,7 @@ describe('a doctor in charge', () => {
     await alice.keyboard.press('Enter');
     await alice
       .getByRole('dialog')
-      .getByRole('button', { name: say('patient.sharing.revoke'), exact: true })
+      .getByRole('button', { name: say('sharing.revoke'), exact: true })
       .click();
     await alice.getByText(/^taken back$/).waitFor();
     await bob.getByRole('button', { name: 'Open it' }).click();
@@ -324,15 +324,15 @@ describe('a doctor in charge', () => {
     const alice = await doctorAt('alice', 'north');
     await alice.getByRole('link', { name: '1 request to see a patient’s data' }).click();
     await alice.getByText('Second opinion on the potassium.').waitFor();
-    await alice.getByRole('button', { name: say('patient.request.refuse') }).click();
-    await alice.getByLabel(say('patient.request.reason')).fill('Please ask the patient herself.');
+    await alice.getByRole('button', { name: say('sharing.request.refuse') }).click();
+    await alice.getByLabel(say('sharing.request.reason')).fill('Please ask the patient herself.');
     await alice
       .getByRole('dialog')
-      .getByRole('button', { name: say('patient.request.refuse') })
+      .getByRole('button', { name: say('sharing.request.refuse') })
       .click();
     await alice
       .getByText('Nobody waits')
-      .or(alice.getByText(say('patient.requests.status.refused')))
+      .or(alice.getByText(say('sharing.request.status.refused')))
       .first()
       .waitFor();
     await go(bob, '/doctor/requests');
@@ -378,7 +378,7 @@ describe('a doctor in charge', () => {
     expect(lines.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['emergency.request', 'emergency.countersign']),
     );
-    await bob.getByRole('button', { name: say('patient.emergency.end') }).click();
+    await bob.getByRole('button', { name: say('sharing.emergency.end') }).click();
     await bob.getByText('Emergency access is running').waitFor({ state: 'detached' });
     await bob.context().close();
   });

@@ -132,7 +132,7 @@ describe('a hostile text', () => {
     expect(await visitAll(alice, doctorsOwn)).toEqual([]);
     await go(alice.page, `/doctor/patients/${all.id('maria')}/search`);
     await alice.page.getByLabel(say('doctor.search.words')).fill(payload('typed word'));
-    await alice.page.getByRole('button', { name: say('patient.records.search.action'), exact: true }).click();
+    await alice.page.getByRole('button', { name: say('record.list.search.action'), exact: true }).click();
     await alice.page.locator('.proof-line').waitFor();
     expect(await alice.faults()).toEqual([]);
     await alice.page.context().close();

@@ -71,7 +71,7 @@ describe('an emergency at night, with one node dead', () => {
     await page.getByLabel(say('account.confirm.passphrase')).fill(PASSPHRASE);
     await press(page, say('account.mail.confirm'));
     await page.getByText(say('doctor.request.done')).waitFor();
-    await page.getByText(say('patient.emergency.phase.waiting')).waitFor();
+    await page.getByText(say('sharing.emergency.phase.waiting')).waitFor();
     await page.getByText(REASON).waitFor();
     expect(await page.getByRole('button', { name: say('doctor.emergency.open') }).count()).toBe(0);
   });
@@ -127,7 +127,7 @@ describe('an emergency at night, with one node dead', () => {
     await lock.getByRole('button', { name: say('shell.locked.action') }).click();
     await lock.waitFor({ state: 'detached' });
     await page.getByText('Emergency access is running').waitFor({ state: 'detached' });
-    await page.getByText(say('patient.emergency.phase.over'), { exact: true }).waitFor();
+    await page.getByText(say('sharing.emergency.phase.over'), { exact: true }).waitFor();
     expect(await page.getByRole('button', { name: say('doctor.emergency.open') }).count()).toBe(0);
   });
 
@@ -143,7 +143,7 @@ describe('an emergency at night, with one node dead', () => {
     const own = await time.window('north');
     await enter(own, 'maria', 'patient');
     await arrive(own, '/patient/emergency');
-    await own.getByText(say('patient.emergency.verdict.justified')).waitFor();
+    await own.getByText(say('sharing.emergency.verdict.justified')).waitFor();
     expect(time.complaints).toEqual([]);
   });
 });

@@ -97,7 +97,7 @@ describe('from registration to the end of a delegation', () => {
     await arrive(of(alice), '/doctor/patients');
     await arrive(of(alice), `/doctor/patients/${mariaId}`);
     await of(alice)
-      .getByRole('link', { name: say('patient.records.search.action'), exact: true })
+      .getByRole('link', { name: say('record.list.search.action'), exact: true })
       .click();
     await of(alice).getByLabel(say('doctor.search.words')).fill('blood pressure');
     await press(of(alice), 'Search');
@@ -119,7 +119,7 @@ describe('from registration to the end of a delegation', () => {
     const asked = of(alice);
     await arrive(asked, '/doctor/requests');
     await asked.getByText('Second opinion on the blood pressure.').waitFor();
-    await asked.getByRole('link', { name: say('patient.request.approve') }).click();
+    await asked.getByRole('link', { name: say('sharing.request.approve') }).click();
     // Of whom and to whom stand there already; what is shared does not.
     await press(asked, say('design.continue'));
     await press(asked, say('design.continue'));
@@ -131,7 +131,7 @@ describe('from registration to the end of a delegation', () => {
     const answers = await asked.locator('dl.summary').innerText();
     expect(answers).toContain('KELLER, Maria');
     expect(answers).toContain('Bob Whitfield');
-    await press(asked, say('patient.share.sign'));
+    await press(asked, say('sharing.new.sign'));
     await asked.getByText(say('doctor.delegate.done')).waitFor();
   });
 
@@ -171,7 +171,7 @@ describe('from registration to the end of a delegation', () => {
     await of(maria).getByRole('button', { name: 'Take back: Bob Whitfield' }).click();
     await of(maria)
       .getByRole('dialog')
-      .getByRole('button', { name: say('patient.sharing.revoke') })
+      .getByRole('button', { name: say('sharing.revoke') })
       .click();
     await of(maria)
       .getByText(/^Taken back$/)

@@ -78,7 +78,7 @@ describe('the patient’s home', () => {
     await page.locator('.patient-name').waitFor();
     expect(await page.locator('.patient-name').innerText()).toBe('KELLER, Maria');
     await page.locator('.patient-banner', { hasText: /Allergies\s*no information/ }).waitFor();
-    await page.getByText(say('patient.home.vitals.empty')).waitFor();
+    await page.getByText(say('clinical.latest.empty')).waitFor();
     expect(await page.locator('.proof-line').first().textContent()).toMatch(
       /Proven against block \d+, signed by [34] of 4/,
     );
@@ -165,9 +165,9 @@ describe('adding', () => {
     ).toBe(1);
     const saved = await all.downloadsOf(() => button('Save the file').click());
     expect(Buffer.from(saved.bytes).equals(PNG)).toBe(true);
-    await page.getByRole('link', { name: say('patient.record.node') }).click();
+    await page.getByRole('link', { name: say('record.node') }).click();
     await heading('What the institutions see').waitFor();
-    await page.getByText(say('patient.node.hidden')).waitFor();
+    await page.getByText(say('record.node.hidden')).waitFor();
     const seen = await page.locator('main').innerText();
     expect(seen).toContain(toHex(all.maria.keys.id));
     expect(seen).not.toMatch(/mole|Keller|image\/png/i);
@@ -227,20 +227,20 @@ describe('sharing', () => {
     await page.getByText('For your visit on Monday').waitFor();
     await tabTo(({ text }) => text === 'Choose what to share');
     await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: say('patient.share.who') }).waitFor();
+    await page.getByRole('heading', { name: say('sharing.new.who') }).waitFor();
     await watchFocus();
     // Who asked is chosen already; nothing else is.
     await tabTo(({ text }) => text === 'Continue');
     await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: say('patient.share.what') }).waitFor();
+    await page.getByRole('heading', { name: say('sharing.new.what') }).waitFor();
     await tabTo(({ text }) => text === 'Continue');
     await page.keyboard.press('Enter');
-    await page.locator('.error-summary').getByText(say('patient.share.what.wrong')).waitFor();
+    await page.locator('.error-summary').getByText(say('sharing.new.what.wrong')).waitFor();
     await tabTo(({ text, type }) => type === 'checkbox' && text === 'Vital signs');
     await page.keyboard.press('Space');
     await tabTo(({ text }) => text === 'Continue');
     await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: say('patient.share.why') }).waitFor();
+    await page.getByRole('heading', { name: say('sharing.new.why') }).waitFor();
     await tabTo(({ text }) => text === 'Continue');
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: say('design.check-answers') }).waitFor();
@@ -283,7 +283,7 @@ describe('sharing', () => {
     // The key that opened it, held a moment too long, presses nothing.
     await page.keyboard.press('Enter');
     expect(await page.evaluate(() => document.activeElement?.id)).toBe('dialog-title');
-    await dialog.getByRole('button', { name: say('patient.sharing.revoke') }).click();
+    await dialog.getByRole('button', { name: say('sharing.revoke') }).click();
     const ended = page.getByText(/^Taken back$/);
     await ended.first().waitFor();
     const [grant] = await all.bob.sharing.received();
@@ -303,9 +303,9 @@ describe('sharing', () => {
     await page.getByText(say('patient.request.message.none')).waitFor();
     await button('Refuse').click();
     await page.locator('.error-summary').getByText('Give a reason').waitFor();
-    await page.getByLabel(say('patient.request.reason')).fill('We do not know each other');
+    await page.getByLabel(say('sharing.request.reason')).fill('We do not know each other');
     await button('Refuse').click();
-    await page.getByText(say('patient.requests.status.refused'), { exact: true }).waitFor();
+    await page.getByText(say('sharing.request.status.refused'), { exact: true }).waitFor();
     await page.getByText(/^Refused$/).waitFor();
     const [refused] = (await all.bob.sharing.sent()).filter(({ status }) => status === 'refused');
     expect(await all.bob.sharing.refusal(refused!)).toBe('We do not know each other');

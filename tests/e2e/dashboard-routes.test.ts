@@ -238,7 +238,7 @@ describe('every route', () => {
     await reach(doctor, 'LINDQVIST, Ove');
     await doctor.keyboard.press('Enter');
     await doctor.locator('.patient-banner').waitFor();
-    await reach(doctor, say('patient.records.search.action'));
+    await reach(doctor, say('record.list.search.action'));
     await doctor.keyboard.press('Enter');
     await type(doctor, say('doctor.search.words'), 'hypertension');
     await doctor.keyboard.press('Enter');

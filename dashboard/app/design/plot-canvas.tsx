@@ -62,7 +62,7 @@ function optionsOf(element: HTMLElement, { series, height, syncKey, onFrame }: D
     series: [
       {
         value: (_, at: number | null) => (at === null ? '' : whenText(series, at * 1000)),
-        label: t('patient.plot.time'),
+        label: t('record.plot.time'),
       },
       ...series.lines.flatMap((line, i) => drawnAs(line, { unit: series.unit, isSecond: i > 0, color })),
     ],
@@ -110,7 +110,7 @@ function drawnAs(
     points: { show: false },
   });
   return [
-    ...(line.lows === undefined ? [] : [edge(t('patient.plot.lowest')), edge(t('patient.plot.highest'))]),
+    ...(line.lows === undefined ? [] : [edge(t('record.plot.lowest')), edge(t('record.plot.highest'))]),
     {
       label: unit === '' ? line.label : `${line.label} (${unit})`,
       stroke: () => color('--plot-line'),
@@ -144,7 +144,7 @@ function bandsIn({ lines }: PlotSeries, color: Color): UPlot.Band[] {
 
 /** Open diamonds on the line of what was measured. */
 const enteredPoints = (color: Color): UPlot.Series => ({
-  label: t('patient.plot.entered'),
+  label: t('record.plot.entered'),
   paths: () => null,
   points: {
     show: true,

@@ -56,15 +56,15 @@ export function Plot({
         <Drawn.Canvas series={drawn} height={height} syncKey={syncKey} onFrame={setFrame} />
       )}
       <figcaption>
-        <Words series={part} /> {isTable || grain === 'each' ? null : t(`patient.plot.${grain}`)}
+        <Words series={part} /> {isTable || grain === 'each' ? null : t(`record.plot.${grain}`)}
       </figcaption>
       <div class="actions">
         <Button kind="quiet" onClick={() => setTable(!isTable)}>
-          {t(isTable ? 'patient.plot.plot' : 'patient.plot.table')}
+          {t(isTable ? 'record.plot.plot' : 'record.plot.table')}
         </Button>
         {frame === undefined || isTable ? null : (
           <Button kind="quiet" onClick={() => setFrame(undefined)}>
-            {t('patient.plot.whole')}
+            {t('record.plot.whole')}
           </Button>
         )}
       </div>
@@ -83,10 +83,10 @@ function Words({ series }: { series: PlotSeries }) {
     if (extremes === undefined) return [];
     const facts = { low: numberText(extremes.low), high: numberText(extremes.high), unit };
     const range =
-      lines.length === 1 ? t('patient.plot.range', facts) : `${label}: ${t('patient.plot.range', facts)}`;
+      lines.length === 1 ? t('record.plot.range', facts) : `${label}: ${t('record.plot.range', facts)}`;
     return reference === undefined ? [range] : [range, referenceText(reference, unit)];
   });
-  const when = t('patient.plot.summary', {
+  const when = t('record.plot.summary', {
     count,
     first: whenText(series, first),
     last: whenText(series, last),
@@ -95,9 +95,9 @@ function Words({ series }: { series: PlotSeries }) {
 }
 
 function referenceText({ low, high }: NonNullable<PlotLine['reference']>, unit: string): string {
-  if (low === -Infinity) return t('patient.plot.reference.to', { high: numberText(high), unit });
-  if (high === Infinity) return t('patient.plot.reference.from', { low: numberText(low), unit });
-  return t('patient.plot.reference', { low: numberText(low), high: numberText(high), unit });
+  if (low === -Infinity) return t('record.plot.reference.to', { high: numberText(high), unit });
+  if (high === Infinity) return t('record.plot.reference.from', { low: numberText(low), unit });
+  return t('record.plot.reference', { low: numberText(low), high: numberText(high), unit });
 }
 
 function PlotTable({ series }: { series: PlotSeries }) {
@@ -114,7 +114,7 @@ function PlotTable({ series }: { series: PlotSeries }) {
       columns={[
         {
           id: 'time',
-          label: t('patient.plot.time'),
+          label: t('record.plot.time'),
           isHead: true,
           cell: ({ atMs }) =>
             series.isByDay === true ? (
@@ -126,7 +126,7 @@ function PlotTable({ series }: { series: PlotSeries }) {
         },
         ...lines.map((line, column) => ({
           id: `value-${column}`,
-          label: withUnit(lines.length === 1 ? t('patient.plot.value') : line.label, unit),
+          label: withUnit(lines.length === 1 ? t('record.plot.value') : line.label, unit),
           isNumber: true,
           cell: ({ i }: { i: number }) => <Value line={line} i={i} />,
           sort: ({ i }: { i: number }) => line.values[i] ?? 0,
@@ -136,9 +136,8 @@ function PlotTable({ series }: { series: PlotSeries }) {
           : [
               {
                 id: 'origin',
-                label: t('patient.plot.origin'),
-                cell: ({ i }: { i: number }) =>
-                  t(isTyped(i) ? 'patient.plot.entered' : 'patient.plot.sensed'),
+                label: t('record.plot.origin'),
+                cell: ({ i }: { i: number }) => t(isTyped(i) ? 'record.plot.entered' : 'record.plot.sensed'),
               },
             ]),
       ]}
@@ -158,7 +157,7 @@ function Value({ line: { reference, values, bounds }, i }: { line: PlotLine; i: 
         {['< ', '', '> '][(bounds?.[i] ?? 0) + 1]}
         {numberText(value)}
       </bdi>
-      {isOutside ? ` ${t('patient.plot.outside')}` : ''}
+      {isOutside ? ` ${t('record.plot.outside')}` : ''}
     </>
   );
 }

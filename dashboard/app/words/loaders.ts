@@ -2,12 +2,15 @@ import type { words as ties } from '../pages/account/ties-words/en.ts';
 import type { words as account } from '../pages/account/words/en.ts';
 import type { words as administrator } from '../pages/administrator/words/en.ts';
 import type { words as auditor } from '../pages/auditor/words/en.ts';
+import type { words as contact } from '../pages/contact/words/en.ts';
 import type { words as doctor } from '../pages/doctor/words/en.ts';
 import type { words as network } from '../pages/network/words/en.ts';
 import type { words as patient } from '../pages/patient/words/en.ts';
 import type { words as entry } from '../pages/parts/entry-words/en.ts';
 import type { words as sealed } from '../pages/patient/sealed-words/en.ts';
 import type { words as publicWords } from '../pages/public/words/en.ts';
+import type { words as record } from '../pages/record/words/en.ts';
+import type { words as sharing } from '../pages/parts/sharing-words/en.ts';
 import type { words as researcher } from '../pages/researcher/words/en.ts';
 import type { words as clinical } from './clinical/en.ts';
 import type { words as base } from './en.ts';
@@ -20,6 +23,7 @@ export type WordKey = keyof (typeof base &
   typeof account &
   typeof administrator &
   typeof auditor &
+  typeof contact &
   typeof doctor &
   typeof entry &
   typeof errors &
@@ -28,7 +32,9 @@ export type WordKey = keyof (typeof base &
   typeof patient &
   typeof publicWords &
   typeof researcher &
-  typeof sealed);
+  typeof record &
+  typeof sealed &
+  typeof sharing);
 
 type Loader = () => Promise<{ words: Words }>;
 
@@ -47,6 +53,10 @@ export const SECTIONS = {
     ar: () => import('../pages/auditor/words/ar.ts'),
   },
   clinical: { en: () => import('./clinical/en.ts'), ar: () => import('./clinical/ar.ts') },
+  contact: {
+    en: () => import('../pages/contact/words/en.ts'),
+    ar: () => import('../pages/contact/words/ar.ts'),
+  },
   doctor: {
     en: () => import('../pages/doctor/words/en.ts'),
     ar: () => import('../pages/doctor/words/ar.ts'),
@@ -87,6 +97,10 @@ export const SECTIONS = {
   },
   /** What a record says: `said` of words/reading puts it together. */
   reading: { en: () => import('./reading/en.ts'), ar: () => import('./reading/ar.ts') },
+  record: {
+    en: () => import('../pages/record/words/en.ts'),
+    ar: () => import('../pages/record/words/ar.ts'),
+  },
   researcher: {
     en: () => import('../pages/researcher/words/en.ts'),
     ar: () => import('../pages/researcher/words/ar.ts'),
@@ -95,6 +109,10 @@ export const SECTIONS = {
   sealed: {
     en: () => import('../pages/patient/sealed-words/en.ts'),
     ar: () => import('../pages/patient/sealed-words/ar.ts'),
+  },
+  sharing: {
+    en: () => import('../pages/parts/sharing-words/en.ts'),
+    ar: () => import('../pages/parts/sharing-words/ar.ts'),
   },
 } as const satisfies Record<string, Record<'en' | 'ar', Loader>>;
 export type Section = keyof typeof SECTIONS;

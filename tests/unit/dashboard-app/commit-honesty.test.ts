@@ -61,7 +61,7 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'patient.enrol': ['pages/patient/enrol-device.tsx', 'agreed'],
   'patient.revoke-device': ['pages/patient/devices.tsx', 'agreed'],
   'contact.send': ['pages/contact/message-form.tsx', 'agreed'],
-  'contact.send-advice': ['pages/contact/advice.tsx', 'node:patient.advice.sent'],
+  'contact.send-advice': ['pages/contact/advice.tsx', 'node:contact.advice.sent'],
   'entry.save': ['pages/parts/entry-page.tsx', 'stored'],
   'entry.save-appointment': ['pages/parts/entry-page.tsx', 'stored'],
   'entry.cancel-appointment': ['pages/parts/record-acts.tsx', 'agreed'],

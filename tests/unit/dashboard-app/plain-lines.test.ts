@@ -6,15 +6,15 @@ import { usualRangeOf } from '../../../dashboard/app/pages/record/usual-range.ts
 import type { ReadView } from '../../../dashboard/app/worker/record/read.ts';
 import { loadWords, t } from '../../../dashboard/app/words/translate.ts';
 
-beforeAll(() => loadWords(['patient', 'clinical', 'reading']));
+beforeAll(() => loadWords(['sharing', 'clinical', 'reading']));
 
 describe('what a share covers', () => {
   const share = { months: ['2026-11', '2026-12', 'all'], categories: ['allergy', 'laboratory'] };
 
   it('names the months, and what goes along from before them', () => {
     const text = periodText({ ...share, purpose: 'TREAT' });
-    expect(text).toContain(t('patient.sharing.months', { first: 'Nov-2026', last: 'Dec-2026' }));
-    expect(text).toContain(t('patient.share.whole', { names: t('clinical.category.allergy') }));
+    expect(text).toContain(t('sharing.months', { first: 'Nov-2026', last: 'Dec-2026' }));
+    expect(text).toContain(t('sharing.new.whole', { names: t('clinical.category.allergy') }));
   });
 
   it('has nothing from before when it is for research', () => {

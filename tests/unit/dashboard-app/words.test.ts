@@ -90,7 +90,7 @@ describe('the words', () => {
   it('of patients and doctors are not those of the machinery, but where a proof is asked for', async () => {
     const machinery = /\b(blocks?|ledger|nodes?|seal(s|ed|ing)?|grant(s|ed)?|voices?|converts?|anchor)\b/i;
     const proofs =
-      /^(patient\.node\.|public\.(verify|about)\.|patient\.line\.block|doctor\.opened\.block|design\.proof\.details)/;
+      /^(record\.node\.|public\.(verify|about)\.|patient\.line\.block|doctor\.opened\.block|design\.proof\.details)/;
     const theirs = (await pairs()).filter(([section]) => !/administrator|auditor|network/.test(section));
     const found = theirs
       .flatMap(([, en]) => Object.entries(en))

@@ -36,7 +36,7 @@ export function Answers({ unread, ...advice }: AdviceProps & { unread: number | 
   return (
     <details class="answers" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
-        {t('patient.advice.answers', { name: advice.name })} <UnreadTag unread={unread} />
+        {t('contact.advice.answers', { name: advice.name })} <UnreadTag unread={unread} />
       </summary>
       {isOpen ? <Advice {...advice} /> : null}
     </details>
@@ -44,7 +44,7 @@ export function Answers({ unread, ...advice }: AdviceProps & { unread: number | 
 }
 
 export const UnreadTag = ({ unread = 0 }: { unread: number | undefined }) =>
-  unread === 0 ? null : <Tag tone="wait">{t('patient.messages.unread', { count: unread })}</Tag>;
+  unread === 0 ? null : <Tag tone="wait">{t('clinical.unread', { count: unread })}</Tag>;
 
 /** What the one who shared and the doctor who was asked write to each other, for either of them. */
 export function Advice({ grant, name, isRunning, record }: AdviceProps) {
@@ -62,7 +62,7 @@ export function Advice({ grant, name, isRunning, record }: AdviceProps) {
         {({ notes, unopened }) => (
           <>
             {notes.length === 0 ? null : <Talk said={notes} name={name} below={below} />}
-            {unopened === 0 ? null : <p>{t('patient.advice.unopened', { count: unopened })}</p>}
+            {unopened === 0 ? null : <p>{t('contact.advice.unopened', { count: unopened })}</p>}
           </>
         )}
       </Ready>
@@ -82,22 +82,22 @@ function AdviceForm(props: { grant: string; name: string; after: string; onSent:
       draft={`advice:${grant}`}
       typed={{ text }}
       restore={(typed) => setText(typed.text ?? '')}
-      check={() => (text.trim() === '' ? [{ field, text: t('patient.messages.text.missing') }] : [])}
+      check={() => (text.trim() === '' ? [{ field, text: t('contact.text.missing') }] : [])}
       input={() => ({ grant, text, after })}
       onSent={() => {
         setText('');
         setSent(true);
         props.onSent();
       }}
-      action={t('patient.advice.send')}
-      working={t('patient.messages.sending')}
-      more={<span role="status">{isSent && text === '' ? t('patient.advice.sent') : null}</span>}
+      action={t('contact.advice.send')}
+      working={t('contact.sending')}
+      more={<span role="status">{isSent && text === '' ? t('contact.advice.sent') : null}</span>}
     >
       {(problems) => (
         <TextArea
           name={field}
-          label={t('patient.advice.text', { name })}
-          hint={t('patient.advice.readers')}
+          label={t('contact.advice.text', { name })}
+          hint={t('contact.advice.readers')}
           value={text}
           onInput={setText}
           rows={3}

@@ -29,8 +29,8 @@ export function ConversationPage({ person }: { person: string }) {
   const name = personText(talk?.name ?? '', person);
   return (
     <Frame
-      title={talk === undefined ? t('patient.messages.title') : t('patient.messages.with', { name })}
-      lead={isDoctor ? undefined : t('patient.messages.urgent.patient')}
+      title={talk === undefined ? t('contact.title') : t('contact.with', { name })}
+      lead={isDoctor ? undefined : t('contact.urgent.patient')}
     >
       {isDoctor ? <Whose patient={person} /> : null}
       {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
@@ -47,11 +47,11 @@ export function ConversationPage({ person }: { person: string }) {
         />
       ) : (
         <Notice>
-          <p>{t('patient.messages.over.text', { name })}</p>
+          <p>{t('contact.over.text', { name })}</p>
         </Notice>
       )}
       <p>
-        <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('patient.messages.back')}</Link>
+        <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('contact.back')}</Link>
       </p>
     </Frame>
   );
@@ -95,8 +95,8 @@ function Messages(props: { talk: Conversation; name: string; onOlder: () => void
   const { talk, name, onOlder } = props;
   if (talk.messages.length === 0) {
     return (
-      <Empty title={t('patient.messages.empty')}>
-        <p>{t('patient.messages.empty.text')}</p>
+      <Empty title={t('contact.empty')}>
+        <p>{t('contact.empty.text')}</p>
       </Empty>
     );
   }
@@ -104,7 +104,7 @@ function Messages(props: { talk: Conversation; name: string; onOlder: () => void
     <>
       {talk.left === 0 ? null : (
         <Button kind="secondary" onClick={onOlder}>
-          {t('patient.messages.older', { count: talk.left })}
+          {t('contact.older', { count: talk.left })}
         </Button>
       )}
       <Talk said={talk.messages} name={name} />

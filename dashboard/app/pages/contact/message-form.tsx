@@ -28,23 +28,21 @@ export function MessageForm(props: {
         draft={`message:${person}`}
         typed={{ text }}
         restore={(typed) => setText(typed.text ?? '')}
-        check={() =>
-          text.trim() === '' ? [{ field: 'message', text: t('patient.messages.text.missing') }] : []
-        }
+        check={() => (text.trim() === '' ? [{ field: 'message', text: t('contact.text.missing') }] : [])}
         input={() => ({ person, text, answers })}
         onSent={(sent) => {
           setText('');
           setHeight(sent.height);
           props.onSent();
         }}
-        action={t('patient.messages.send')}
-        working={t('patient.messages.sending')}
+        action={t('contact.send')}
+        working={t('contact.sending')}
       >
         {(problems) => (
           <TextArea
             name="message"
-            label={t('patient.messages.text')}
-            hint={t(`patient.messages.readers.${role}`)}
+            label={t('contact.text')}
+            hint={t(`contact.readers.${role}`)}
             value={text}
             onInput={type}
             rows={4}
@@ -53,7 +51,7 @@ export function MessageForm(props: {
           />
         )}
       </KeptForm>
-      <Agreed height={height} what={t('patient.messages.sent')} />
+      <Agreed height={height} what={t('contact.sent')} />
     </>
   );
 }

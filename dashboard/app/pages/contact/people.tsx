@@ -15,14 +15,14 @@ export function PeoplePage() {
   const role = now.kind === 'signed-in' && now.person.role === 'doctor' ? 'doctor' : 'patient';
   const state = useCall('contact.people', undefined);
   return (
-    <Frame title={t('patient.messages.title')} lead={t(`patient.messages.lead.${role}`)}>
+    <Frame title={t('contact.title')} lead={t(`contact.lead.${role}`)}>
       <Ready state={state}>
         {(people) =>
           people.length === 0 ? (
-            <Empty title={t(`patient.messages.nobody.${role}`)}>
-              <p>{t(`patient.messages.nobody.${role}.text`)}</p>
+            <Empty title={t(`contact.nobody.${role}`)}>
+              <p>{t(`contact.nobody.${role}.text`)}</p>
               <Link to={role === 'doctor' ? '/doctor/patients' : '/patient/doctors'}>
-                {t(`patient.messages.nobody.${role}.link`)}
+                {t(`contact.nobody.${role}.link`)}
               </Link>
             </Empty>
           ) : (
@@ -49,18 +49,18 @@ function Person({ line, to }: { line: Line; to: string }) {
       </a>
       {unread === 0 ? null : (
         <span class="line-end">
-          <Tag tone="busy">{t('patient.messages.unread', { count: unread })}</Tag>
+          <Tag tone="busy">{t('clinical.unread', { count: unread })}</Tag>
         </span>
       )}
       <span class="line-facts">
         {newestMs === null ? (
-          t('patient.messages.nothing')
+          t('contact.nothing')
         ) : (
           <span>
-            {t('patient.messages.newest')} <Time atMs={newestMs} />
+            {t('contact.newest')} <Time atMs={newestMs} />
           </span>
         )}
-        {isOpen ? null : <span>{t('patient.messages.over')}</span>}
+        {isOpen ? null : <span>{t('contact.over')}</span>}
       </span>
     </li>
   );

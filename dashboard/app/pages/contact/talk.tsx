@@ -24,12 +24,12 @@ export function Talk(props: {
   }, [said.at(-1)?.id]);
   return (
     // It scrolls by itself, so the keyboard must get to it; what comes is read aloud.
-    <div class="talk" ref={list} role="log" tabIndex={0} aria-label={t('patient.messages.with', { name })}>
+    <div class="talk" ref={list} role="log" tabIndex={0} aria-label={t('contact.with', { name })}>
       <ol>
         {said.map((one) => (
           <li key={one.id} class={one.isOwn ? 'is-own' : undefined}>
             <span class="talk-by">
-              {one.isOwn ? <span>{t('patient.messages.you')}</span> : <Data>{name}</Data>}
+              {one.isOwn ? <span>{t('contact.you')}</span> : <Data>{name}</Data>}
               <Time atMs={one.timeMs} />
             </span>
             <p class="talk-text" dir="auto" translate={false}>

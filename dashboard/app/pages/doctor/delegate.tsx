@@ -96,7 +96,7 @@ function Wizard({
         initial={initial}
         startAt={known ? 1 : 0}
         onChange={(values) => setPatient(values.patient)}
-        submitLabel={t('patient.share.sign')}
+        submitLabel={t('sharing.new.sign')}
         onSubmit={(values) => void submit(values)}
         isBusy={delegate.isRunning}
         onCancel={() => navigate('/doctor/delegations')}
@@ -145,7 +145,7 @@ function patientStep(patients: readonly PatientLine[]): Step<Values> {
 
 function Before({ recipient }: { recipient: Recipient | undefined }) {
   return (
-    <Notice title={t('patient.share.before')}>
+    <Notice title={t('sharing.new.before')}>
       <ul>
         <li>
           {t('doctor.delegate.before.does', {
@@ -153,7 +153,7 @@ function Before({ recipient }: { recipient: Recipient | undefined }) {
           })}
         </li>
         <li>{t('doctor.delegate.before.sees')}</li>
-        <li>{t('patient.share.before.not')}</li>
+        <li>{t('sharing.new.before.not')}</li>
       </ul>
     </Notice>
   );
@@ -163,7 +163,7 @@ function Signed({ height, isOnRecord }: { height: number; isOnRecord: boolean })
   return (
     <Notice tone="good" title={t('doctor.delegate.done')}>
       <CommitLine height={height} />
-      {isOnRecord ? null : <p>{t('patient.share.done.copy')}</p>}
+      {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
       <p>
         <Link to="/doctor/delegations">{t('doctor.delegations.title')}</Link>
       </p>

@@ -27,7 +27,7 @@ export function Page() {
         </Link>
       }
     >
-      <Agreed height={height} what={t('patient.sharing.revoked')} />
+      <Agreed height={height} what={t('sharing.revoked')} />
       <Ready state={state}>
         {(all) =>
           all.length === 0 ? (
@@ -105,16 +105,16 @@ function Line(props: {
         </span>
       </span>
       <p class="soft small">
-        {one.categories.length === 0 ? t('patient.sharing.what.unknown') : categoryNames(one.categories)}
+        {one.categories.length === 0 ? t('sharing.what.unknown') : categoryNames(one.categories)}
       </p>
       {onEnd === undefined ? null : (
         <div class="actions">
           <Button
             kind="danger"
-            label={`${t('patient.sharing.revoke')}: ${personText(one.delegateName, one.delegate)}`}
+            label={`${t('sharing.revoke')}: ${personText(one.delegateName, one.delegate)}`}
             onClick={() => onEnd(one)}
           >
-            {t('patient.sharing.revoke')}
+            {t('sharing.revoke')}
           </Button>
         </div>
       )}
@@ -131,5 +131,5 @@ function Line(props: {
 
 export function StateTag({ state }: { state: Delegation['state'] }) {
   if (state === 'running') return <Tag tone="good">{t('doctor.delegations.state.running')}</Tag>;
-  return <Tag>{state === 'over' ? t('patient.sharing.state.over') : t('patient.sharing.state.revoked')}</Tag>;
+  return <Tag>{state === 'over' ? t('sharing.state.over') : t('sharing.state.revoked')}</Tag>;
 }

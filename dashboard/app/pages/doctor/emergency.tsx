@@ -159,7 +159,7 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
       </span>
       <span class="line-end">
         <Tag tone={phase === 'open' ? 'halt' : phase === 'waiting' ? 'wait' : 'plain'}>
-          {phase === undefined ? <Data>{line.phase}</Data> : t(`patient.emergency.phase.${phase}`)}
+          {phase === undefined ? <Data>{line.phase}</Data> : t(`sharing.emergency.phase.${phase}`)}
         </Tag>
       </span>
       <span class="line-facts">
@@ -171,7 +171,7 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
           </span>
         )}
         {line.verdict === 'justified' || line.verdict === 'not-justified' ? (
-          <span>{t(`patient.emergency.verdict.${line.verdict}`)}</span>
+          <span>{t(`sharing.emergency.verdict.${line.verdict}`)}</span>
         ) : null}
       </span>
       {isMine ? null : (
@@ -192,7 +192,7 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
               {t('doctor.emergency.open')}
             </Button>
             <Button kind="secondary" isBusy={end.isRunning} onClick={() => void stop()}>
-              {t('patient.emergency.end')}
+              {t('sharing.emergency.end')}
             </Button>
           </div>
           {opened === undefined ? null : <Opened opened={opened} />}

@@ -25,7 +25,7 @@ export function NewestFound(props: Opening & { input: { grant: string; words: st
   return (
     <>
       <Notice>
-        <p>{t('patient.records.newest')}</p>
+        <p>{t('record.list.newest')}</p>
       </Notice>
       <FoundRecords found={state.value} {...panel} />
     </>
@@ -41,8 +41,8 @@ export function FoundRecords({ found, seen, isBusy, onOpen }: Opening & { found:
   return (
     <div class="no-print">
       <Panel title={t('doctor.granted.found', { count: hits.length })}>
-        {isComplete ? <ProofLine {...proof} /> : <p>{t('patient.records.incomplete')}</p>}
-        {wasAsked ? <p class="soft">{t('patient.records.asked')}</p> : null}
+        {isComplete ? <ProofLine {...proof} /> : <p>{t('record.list.incomplete')}</p>}
+        {wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
         {hits.length === 0 ? <p class="soft">{t('doctor.granted.none')}</p> : null}
         {left.length === 0 ? null : (
           <>

@@ -75,7 +75,7 @@ function Asked({
 }) {
   const name = issuer === patient ? patientText(person, patient) : personText(issuerName, issuer);
   return (
-    <Panel title={t(message === '' ? 'patient.messages.with' : 'doctor.granted.message', { name })}>
+    <Panel title={t(message === '' ? 'contact.with' : 'doctor.granted.message', { name })}>
       {message === '' ? null : (
         <p class="said">
           <Data>{message}</Data>
@@ -112,17 +112,17 @@ function Terms({ terms }: { terms: SharedGrant }) {
           ? []
           : [{ label: t('doctor.granted.answer'), value: <Data>{terms.issuerContact}</Data> }]),
         {
-          label: t('patient.record.category'),
+          label: t('record.category'),
           value: categoryNames(terms.categories) || t('design.unknown'),
         },
         {
-          label: t('patient.share.months'),
+          label: t('sharing.new.months'),
           value: [monthsText(months), ...(months.includes('all') ? [t('clinical.period.all')] : [])]
             .filter((text) => text !== '')
             .join('; '),
         },
-        { label: t('patient.share.purpose'), value: purposeName(terms.purpose) },
-        { label: t('patient.share.until'), value: <Time atMs={terms.expiresAtMs} /> },
+        { label: t('sharing.new.purpose'), value: purposeName(terms.purpose) },
+        { label: t('sharing.new.until'), value: <Time atMs={terms.expiresAtMs} /> },
       ]}
     />
   );
@@ -236,7 +236,7 @@ function KeyInformation({ terms }: { terms: SharedGrant }) {
     <>
       {holds.isComplete ? null : (
         <Notice>
-          <p>{t('patient.records.newest')}</p>
+          <p>{t('record.list.newest')}</p>
         </Notice>
       )}
       {hold.isRunning ? <Progress step={hold.step} label={t('doctor.search.working')} /> : null}

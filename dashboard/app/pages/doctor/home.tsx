@@ -82,7 +82,7 @@ function Waiting({ view }: { view: DoctorHome }) {
         {/* Counted when the page stands: nothing moves away under a finger. */}
         {messages === 0 ? null : (
           <li>
-            <Link to="/doctor/messages">{t('patient.messages.unread', { count: messages })}</Link>
+            <Link to="/doctor/messages">{t('clinical.unread', { count: messages })}</Link>
           </li>
         )}
         {answers === 0 ? null : (

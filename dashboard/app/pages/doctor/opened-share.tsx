@@ -100,7 +100,7 @@ function OpenedRecord({ record }: { record: SharedRecord }) {
       {file === null ? null : <StoredFile file={file} />}
       {json === '' ? null : (
         <details>
-          <summary>{t('patient.record.source.show')}</summary>
+          <summary>{t('record.source.show')}</summary>
           <pre class="source" dir="ltr" tabIndex={0} translate={false}>
             {json}
           </pre>

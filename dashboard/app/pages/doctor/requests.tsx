@@ -138,10 +138,10 @@ function Line({
             kind="primary"
             to={`/doctor/delegations/new?patient=${patient}&request=${request.id}&to=${other}`}
           >
-            {t('patient.request.approve')}
+            {t('sharing.request.approve')}
           </Link>
           <Button kind="secondary" onClick={() => onRefuse(request)}>
-            {t('patient.request.refuse')}
+            {t('sharing.request.refuse')}
           </Button>
         </div>
       ) : null}
@@ -168,17 +168,17 @@ function Refuse(props: Pick<Asking<never>, 'onClose' | 'onDone'> & { request: Do
     >
       <TextArea
         name="reason"
-        label={t('patient.request.reason')}
-        hint={t('patient.request.reason.hint')}
+        label={t('sharing.request.reason')}
+        hint={t('sharing.request.reason.hint')}
         value={reason}
         onInput={setReason}
         lengthMax={1000}
-        problems={isMissing ? [{ field: 'reason', text: t('patient.request.reason.wrong') }] : []}
+        problems={isMissing ? [{ field: 'reason', text: t('sharing.request.reason.wrong') }] : []}
       />
       {refuse.error === undefined ? null : <Failure error={refuse.error} />}
       <div class="actions">
         <Button kind="danger" isBusy={refuse.isRunning} onClick={() => void run()}>
-          {t('patient.request.refuse')}
+          {t('sharing.request.refuse')}
         </Button>
       </div>
     </Dialog>

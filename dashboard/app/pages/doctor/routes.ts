@@ -1,13 +1,12 @@
 import { pagesOf } from '../../router/routes.ts';
 import type { Route } from '../../router/routes.ts';
-import { entryForm, messages, nodeView, record, series } from '../record/routes.ts';
+import { entryForm, messages, nodeView, record, RECORD_WORDS, series } from '../record/routes.ts';
 
-/** A record looks the same to whoever may read it: its words are those of the patient's own pages. */
-const page = pagesOf('doctor', ['clinical', 'reading', 'patient']);
-const written = pagesOf('doctor', ['clinical', 'reading', 'patient', 'entry']);
+const page = pagesOf('doctor', RECORD_WORDS);
+const written = pagesOf('doctor', [...RECORD_WORDS, 'entry']);
 
 export const doctorRoutes: Route[] = [
-  page('', 'doctor.home.title', () => import('./home.tsx'), 1),
+  pagesOf('doctor', ['clinical'])('', 'doctor.home.title', () => import('./home.tsx'), 1),
   page('/patients', 'doctor.patients.title', () => import('./patients.tsx'), 2),
   page('/patients/:patient', 'doctor.patient.title', () => import('./patient.tsx')),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
@@ -24,7 +23,7 @@ export const doctorRoutes: Route[] = [
   page('/delegations/new', 'doctor.delegate.title', () => import('./delegate.tsx')),
   page('/shared', 'doctor.shared.title', () => import('./shared.tsx'), 5),
   page('/shared/:grant', 'doctor.granted.title', () => import('./granted.tsx')),
-  pagesOf('doctor', ['clinical', 'reading', 'patient', 'account', 'public'])(
+  pagesOf('doctor', [...RECORD_WORDS, 'account', 'public'])(
     '/emergency',
     'doctor.emergency.title',
     () => import('./emergency.tsx'),

@@ -93,7 +93,7 @@ function SearchForm(props: { patient: string; onFound: (found: FoundRecords | un
         )}
         <div class="actions">
           <Button type="submit" isBusy={search.isRunning}>
-            {t('patient.records.search.action')}
+            {t('record.list.search.action')}
           </Button>
         </div>
       </form>

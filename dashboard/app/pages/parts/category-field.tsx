@@ -8,16 +8,16 @@ const CODES = Object.keys(clinical)
   .filter((key) => key.startsWith(PREFIX))
   .map((key) => key.slice(PREFIX.length));
 
-/** Which part of a record is looked at: one category, or all, which is the empty one. Words: section `patient`. */
+/** Which part of a record is looked at: one category, or all, which is the empty one. Words: section `record`. */
 export function CategoryField({ value, onChange }: { value: string; onChange: (value: string) => void }) {
   return (
     <SelectField
       name="category"
-      label={t('patient.records.filter')}
+      label={t('record.list.filter')}
       value={value}
       onChange={onChange}
       options={[
-        { value: '', label: t('patient.records.everything') },
+        { value: '', label: t('record.list.everything') },
         ...CODES.map((code) => ({ value: code, label: categoryName(code) })),
       ]}
     />

@@ -13,10 +13,10 @@ export function Course({ base, record }: { base: string; record: string }) {
       {({ sign, found, isComplete }) => (
         <>
           <Plots found={found} />
-          {isComplete ? null : <p>{t('patient.records.incomplete')}</p>}
+          {isComplete ? null : <p>{t('record.list.incomplete')}</p>}
           {sign === '' ? null : (
             <p>
-              <Link to={`${base}/series/${sign}`}>{t('patient.results.sign')}</Link>
+              <Link to={`${base}/series/${sign}`}>{t('record.results.sign')}</Link>
             </p>
           )}
         </>

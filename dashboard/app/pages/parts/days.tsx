@@ -17,16 +17,14 @@ export function Days(props: { lines: readonly RecordLine[]; base: string; childr
   const days = [...Map.groupBy(listed, ({ read }) => dayOf(read))];
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
-    <section class="panel" aria-label={t('patient.records.list')}>
+    <section class="panel" aria-label={t('record.list.list')}>
       {days
         .filter(([day]) => day !== '')
         .map(([day, onDay]) => (
           <Group key={day} title={<Data>{writtenDayText(day)}</Data>} lines={onDay} base={base} />
         ))}
       {children}
-      {undated.length === 0 ? null : (
-        <Group title={t('patient.records.undated')} lines={undated} base={base} />
-      )}
+      {undated.length === 0 ? null : <Group title={t('record.list.undated')} lines={undated} base={base} />}
     </section>
   );
 }
@@ -51,8 +49,8 @@ function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; 
           ))}
         {codes.length === 0 ? null : (
           <li>
-            <span class="line-title">{t('patient.records.measured')}</span>
-            <span class="line-end">{t('patient.samples', { count: readings })}</span>
+            <span class="line-title">{t('record.list.measured')}</span>
+            <span class="line-end">{t('record.samples', { count: readings })}</span>
             <span class="line-facts">
               {codes.map((code) => (
                 <a key={code} href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
@@ -70,8 +68,8 @@ function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; 
 /** The laboratory or doctor that it names; else who put it into the record. */
 function sourceText({ read, isOwn, writerName }: RecordLine): string {
   const name = said(read?.by ?? '') || (isOwn ? '' : writerName);
-  if (name !== '') return t('patient.records.by', { name });
-  return isOwn ? t('patient.records.by.me') : '';
+  if (name !== '') return t('record.list.by', { name });
+  return isOwn ? t('record.list.by.me') : '';
 }
 
 function Line({ line, base }: { line: RecordLine; base: string }) {

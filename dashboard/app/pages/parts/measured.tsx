@@ -31,19 +31,17 @@ export function MeasuredPage(props: {
   const { code, span } = props;
   const title = signName(PRESSURES.includes(code) ? '85354-9' : code);
   return (
-    <Frame title={code === 'all' ? t('patient.series.all') : title} isWide>
+    <Frame title={code === 'all' ? t('record.series.all') : title} isWide>
       <div class="narrow">
         <SelectField
           name="span"
-          label={t('patient.series.span')}
+          label={t('record.series.span')}
           value={span}
           onChange={props.onSpan}
           options={SPANS.map((value) => ({
             value,
             label:
-              value === '0'
-                ? t('patient.series.whole')
-                : t('patient.series.months', { count: Number(value) }),
+              value === '0' ? t('record.series.whole') : t('record.series.months', { count: Number(value) }),
           }))}
         />
       </div>
@@ -58,9 +56,9 @@ export function Measured({ page, children }: { page: SeriesPage; children?: Comp
   return (
     <>
       <PatientBanner banner={banner} />
-      {found.length === 0 ? <Empty title={t('patient.series.empty')}>{children}</Empty> : null}
+      {found.length === 0 ? <Empty title={t('record.series.empty')}>{children}</Empty> : null}
       <Plots found={found} />
-      {isComplete ? <ProofLine {...proof} /> : <p>{t('patient.records.incomplete')}</p>}
+      {isComplete ? <ProofLine {...proof} /> : <p>{t('record.list.incomplete')}</p>}
     </>
   );
 }
@@ -78,12 +76,12 @@ export function Plots({ found }: { found: readonly SeriesView[] }) {
         />
       ))}
       <p class="soft small">
-        {found.some(({ name }) => name === null) ? t('patient.plot.gap') : null}{' '}
+        {found.some(({ name }) => name === null) ? t('record.plot.gap') : null}{' '}
         {found.some(({ name, lines }) => name === null && lines.some(({ code }) => hasUsual(code)))
-          ? t('patient.series.usual')
+          ? t('record.series.usual')
           : null}{' '}
         {found.some(({ name, lines }) => name !== null && lines.some(({ usual }) => usual !== null))
-          ? t('patient.series.laboratory')
+          ? t('record.series.laboratory')
           : null}
       </p>
     </>
@@ -118,9 +116,9 @@ function OnePlot({ one, height }: { one: SeriesView; height: number }) {
       />
       <p class="soft small">
         {name === null
-          ? t('patient.series.counts', { sensed: numberText(sensed), entered: numberText(entered) })
+          ? t('record.series.counts', { sensed: numberText(sensed), entered: numberText(entered) })
           : null}{' '}
-        {doubted === 0 ? null : t('patient.series.doubted', { count: doubted })}
+        {doubted === 0 ? null : t('record.series.doubted', { count: doubted })}
       </p>
     </Panel>
   );

@@ -7,4 +7,4 @@ export const patientText = ({ name }: PersonView, id: string): string => personT
 /** Somebody by name, or by the first digits of the account when the name is not known here. */
 export const personText = (name: string, id: string): string => (name === '' ? unnamed(id) : name);
 
-const unnamed = (id: string): string => t('patient.accesses.unnamed', { id: id.slice(0, 8) });
+const unnamed = (id: string): string => t('clinical.unnamed', { id: id.slice(0, 8) });

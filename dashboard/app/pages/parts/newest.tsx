@@ -26,7 +26,7 @@ export function Newest({ input, base }: { input: InputOf<'record.newest'>; base:
   return (
     <>
       <Notice>
-        <p>{t('patient.records.newest')}</p>
+        <p>{t('record.list.newest')}</p>
       </Notice>
       <Days lines={state.value} base={base} />
     </>

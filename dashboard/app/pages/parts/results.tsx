@@ -18,13 +18,13 @@ export function Results({ results, base }: { results: readonly ResultView[]; bas
   return (
     <Panel>
       <Table
-        caption={t('patient.results.title')}
+        caption={t('record.results.title')}
         rows={results}
         keyOf={({ course }) => course.code}
         columns={[
           {
             id: 'test',
-            label: t('patient.results.test'),
+            label: t('record.results.test'),
             isHead: true,
             cell: ({ record, course }) =>
               base === undefined ? (
@@ -34,29 +34,29 @@ export function Results({ results, base }: { results: readonly ResultView[]; bas
               ),
             sort: ({ course }) => nameOf(course),
           },
-          { id: 'value', label: t('patient.plot.value'), cell: (result) => <Found result={result} /> },
+          { id: 'value', label: t('record.plot.value'), cell: (result) => <Found result={result} /> },
           {
             id: 'usual',
-            label: t('patient.results.usual'),
+            label: t('record.results.usual'),
             cell: ({ course }) => <Data>{usualText(course)}</Data>,
           },
           {
             id: 'time',
-            label: t('patient.record.when'),
+            label: t('record.when'),
             cell: ({ time }) => <Data>{said(time)}</Data>,
             sort: ({ course }) => course.timesMs.at(-1) ?? 0,
           },
           {
             id: 'course',
-            label: t('patient.results.course'),
+            label: t('record.results.course'),
             cell: ({ course }) =>
               base === undefined && course.timesMs.length > 1 ? (
                 <Button
                   kind="quiet"
-                  label={`${t('patient.results.show')}: ${nameOf(course)}`}
+                  label={`${t('record.results.show')}: ${nameOf(course)}`}
                   onClick={() => setChosen(course.code)}
                 >
-                  {t('patient.results.show')}
+                  {t('record.results.show')}
                 </Button>
               ) : (
                 <Line course={course} />

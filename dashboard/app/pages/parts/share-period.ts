@@ -9,7 +9,7 @@ const WHOLE: ReadonlySet<string> = new Set(['allergy', 'condition', 'medication'
 export function monthsText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all').toSorted();
   const [first = '', last = ''] = [dated[0], dated.at(-1)].map((month) => writtenDayText(month ?? ''));
-  return first === last ? first : t('patient.sharing.months', { first, last });
+  return first === last ? first : t('sharing.months', { first, last });
 }
 
 /** From when a share is, with what goes along from before. */
@@ -23,6 +23,6 @@ export function periodText(share: {
   return [
     monthsText(months),
     ...(months.includes('all') ? [t('clinical.period.all')] : []),
-    ...(whole.length === 0 ? [] : [t('patient.share.whole', { names: categoryNames(whole) })]),
+    ...(whole.length === 0 ? [] : [t('sharing.new.whole', { names: categoryNames(whole) })]),
   ].join('; ');
 }

@@ -50,27 +50,25 @@ export function recipientText({ name, id, speciality, home, role }: Recipient): 
 function whoStep(recipients: readonly Recipient[]): Step<ShareValues> {
   return {
     id: 'who',
-    title: t('patient.share.who'),
-    check: ({ delegate }) => (delegate === '' ? problem('delegate', t('patient.share.who.wrong')) : []),
+    title: t('sharing.new.who'),
+    check: ({ delegate }) => (delegate === '' ? problem('delegate', t('sharing.new.who.wrong')) : []),
     fields: (values, set, problems) => (
       <SelectField
         name="delegate"
-        label={t('patient.share.who.label')}
-        hint={t('patient.share.who.hint')}
+        label={t('sharing.new.who.label')}
+        hint={t('sharing.new.who.hint')}
         problems={problems}
         value={values.delegate}
         onChange={(delegate) => set({ delegate })}
         options={[
-          { value: '', label: t('patient.share.who.choose') },
+          { value: '', label: t('sharing.new.who.choose') },
           ...recipients.map((each) => ({ value: each.id, label: recipientText(each) })),
         ]}
       />
     ),
     answers: ({ delegate }) => {
       const found = recipients.find(({ id }) => id === delegate);
-      return [
-        { label: t('patient.share.who.label'), value: found === undefined ? '' : recipientText(found) },
-      ];
+      return [{ label: t('sharing.new.who.label'), value: found === undefined ? '' : recipientText(found) }];
     },
   };
 }
@@ -82,20 +80,20 @@ function whatStep(nowMs: number): Step<ShareValues> {
   }));
   return {
     id: 'what',
-    title: t('patient.share.what'),
+    title: t('sharing.new.what'),
     check: (values) => {
-      if (values.categories.length === 0) return problem('categories', t('patient.share.what.wrong'));
-      if (values.from > values.to) return problem('from', t('patient.share.months.wrong'));
+      if (values.categories.length === 0) return problem('categories', t('sharing.new.what.wrong'));
+      if (values.from > values.to) return problem('from', t('sharing.new.months.wrong'));
       return compartmentsIn(values) > COMPARTMENTS_MAX
-        ? problem('categories', t('patient.share.what.many'))
+        ? problem('categories', t('sharing.new.what.many'))
         : [];
     },
     fields: (values, set, problems) => (
       <>
         <CheckboxesField
           name="categories"
-          label={t('patient.share.what.label')}
-          hint={t('patient.share.what.hint')}
+          label={t('sharing.new.what.label')}
+          hint={t('sharing.new.what.hint')}
           problems={problems}
           values={values.categories}
           onChange={(categories) => set({ categories })}
@@ -103,8 +101,8 @@ function whatStep(nowMs: number): Step<ShareValues> {
         />
         <SelectField
           name="from"
-          label={t('patient.share.from')}
-          hint={t('patient.share.from.hint')}
+          label={t('sharing.new.from')}
+          hint={t('sharing.new.from.hint')}
           problems={problems}
           value={values.from}
           onChange={(from) => set({ from })}
@@ -112,7 +110,7 @@ function whatStep(nowMs: number): Step<ShareValues> {
         />
         <SelectField
           name="to"
-          label={t('patient.share.to')}
+          label={t('sharing.new.to')}
           problems={problems}
           value={values.to}
           onChange={(to) => set({ to })}
@@ -120,17 +118,17 @@ function whatStep(nowMs: number): Step<ShareValues> {
         />
         <CheckboxesField
           name="undated"
-          label={t('patient.share.undated.label')}
+          label={t('sharing.new.undated.label')}
           values={values.withUndated ? ['yes'] : []}
           onChange={(chosen) => set({ withUndated: chosen.length > 0 })}
-          choices={[{ value: 'yes', label: t('patient.share.undated') }]}
+          choices={[{ value: 'yes', label: t('sharing.new.undated') }]}
         />
       </>
     ),
     answers: (values) => [
-      { label: t('patient.share.what.label'), value: categoryNames(values.categories) },
+      { label: t('sharing.new.what.label'), value: categoryNames(values.categories) },
       {
-        label: t('patient.share.months'),
+        label: t('sharing.new.months'),
         value: periodText({ ...values, months: monthsIn(values) }),
       },
     ],
@@ -141,22 +139,22 @@ function whyStep(nowMs: number): Step<ShareValues> {
   const day = (days: number): string => new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10);
   return {
     id: 'why',
-    title: t('patient.share.why'),
+    title: t('sharing.new.why'),
     check: ({ until }) =>
-      until >= day(1) && until <= day(366) ? [] : problem('until', t('patient.share.until.wrong')),
+      until >= day(1) && until <= day(366) ? [] : problem('until', t('sharing.new.until.wrong')),
     fields: (values, set, problems) => (
       <>
         <RadiosField
           name="purpose"
-          label={t('patient.share.purpose')}
+          label={t('sharing.new.purpose')}
           value={values.purpose}
           onChange={(purpose) => set({ purpose })}
           choices={PURPOSES.map((value) => ({ value: value as string, label: purposeName(value) }))}
         />
         <DateField
           name="until"
-          label={t('patient.share.until')}
-          hint={t('patient.share.until.hint')}
+          label={t('sharing.new.until')}
+          hint={t('sharing.new.until.hint')}
           problems={problems}
           value={values.until}
           min={day(1)}
@@ -165,8 +163,8 @@ function whyStep(nowMs: number): Step<ShareValues> {
         />
         <TextArea
           name="message"
-          label={t('patient.share.message')}
-          hint={t('patient.share.message.hint')}
+          label={t('sharing.new.message')}
+          hint={t('sharing.new.message.hint')}
           value={values.message}
           onInput={(message) => set({ message })}
           rows={4}
@@ -175,9 +173,9 @@ function whyStep(nowMs: number): Step<ShareValues> {
       </>
     ),
     answers: ({ purpose, until, message }) => [
-      { label: t('patient.share.purpose'), value: purposeName(purpose) },
-      { label: t('patient.share.until'), value: dateText(Date.parse(`${until}T00:00:00Z`), 'UTC') },
-      ...(message.trim() === '' ? [] : [{ label: t('patient.share.message'), value: message.trim() }]),
+      { label: t('sharing.new.purpose'), value: purposeName(purpose) },
+      { label: t('sharing.new.until'), value: dateText(Date.parse(`${until}T00:00:00Z`), 'UTC') },
+      ...(message.trim() === '' ? [] : [{ label: t('sharing.new.message'), value: message.trim() }]),
     ],
   };
 }

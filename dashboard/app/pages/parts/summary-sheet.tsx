@@ -12,13 +12,13 @@ export function SummarySheet({ summary, isAlone = true }: { summary: SummaryView
       {isAlone ? <PatientBanner banner={banner} /> : null}
       <p>
         <strong>
-          {t('patient.summary.as-of')} {asOfMs === null ? t('design.unknown') : <Time atMs={asOfMs} />}
+          {t('record.summary.as-of')} {asOfMs === null ? t('design.unknown') : <Time atMs={asOfMs} />}
         </strong>{' '}
-        <span class="soft">{t('patient.summary.later')}</span>
+        <span class="soft">{t('record.summary.later')}</span>
       </p>
       <Holds sections={sections} />
       {others.length === 0 ? null : (
-        <Panel title={t('patient.summary.others')}>
+        <Panel title={t('record.summary.others')}>
           <ul class="lines">
             {others.map((read, i) => (
               <li key={i}>

@@ -10,13 +10,13 @@ export function TakeBack<N extends 'patient.revoke' | 'doctor.revoke'>({
 }: Pick<Asking<never>, 'onClose' | 'onDone'> & { name: string; call: N; input: InputOf<N> }) {
   return (
     <Question<'patient.revoke' | 'doctor.revoke'>
-      title={t('patient.sharing.revoke.title', { name })}
-      action={t('patient.sharing.revoke')}
+      title={t('sharing.revoke.title', { name })}
+      action={t('sharing.revoke')}
       {...question}
     >
-      <p>{t('patient.sharing.revoke.does')}</p>
+      <p>{t('sharing.revoke.does')}</p>
       <p>
-        <strong>{t('patient.sharing.revoke.not')}</strong>
+        <strong>{t('sharing.revoke.not')}</strong>
       </p>
     </Question>
   );

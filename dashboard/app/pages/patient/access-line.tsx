@@ -4,7 +4,7 @@ import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AccessLine } from '../../worker/patient/audit.ts';
 import { t } from '../../words/translate.ts';
-import { actorText, actText } from '../parts/acts.ts';
+import { actorText, actText } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';
 import { personText } from '../parts/names.ts';
 

@@ -18,7 +18,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { AccessLine, RefusalLine } from '../../worker/patient/audit.ts';
 import { minuteText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
-import { actText, hasSeen } from '../parts/acts.ts';
+import { actText, hasSeen } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';
 import { personText } from '../parts/names.ts';
 

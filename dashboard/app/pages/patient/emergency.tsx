@@ -132,7 +132,7 @@ function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void })
             {phase === 'open' || phase === 'waiting' ? (
               <span class="actions">
                 <Button kind="danger" isBusy={end.isRunning} onClick={() => void stop(id)}>
-                  {t('patient.emergency.end')}
+                  {t('sharing.emergency.end')}
                 </Button>
               </span>
             ) : null}
@@ -159,10 +159,10 @@ function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void })
 
 function phaseText(phase: string): string {
   const known = PHASES.find((each) => each === phase);
-  return known === undefined ? phase : t(`patient.emergency.phase.${known}`);
+  return known === undefined ? phase : t(`sharing.emergency.phase.${known}`);
 }
 
 function verdictText(verdict: string): string {
   const known = VERDICTS.find((each) => each === verdict);
-  return known === undefined ? verdict : t(`patient.emergency.verdict.${known}`);
+  return known === undefined ? verdict : t(`sharing.emergency.verdict.${known}`);
 }

@@ -6,7 +6,7 @@ import { useCall } from '../../state/use-call.ts';
 import { waiting } from '../../state/waiting.ts';
 import type { HomeView } from '../../worker/patient/home.ts';
 import { loadWords, t } from '../../words/translate.ts';
-import { actText } from '../parts/acts.ts';
+import { actText } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';
 
 export function Page() {
@@ -75,7 +75,7 @@ function Waiting({ view }: { view: HomeView }) {
       {/* Counted when the page stands: nothing moves away under a finger. */}
       {messages === 0 ? null : (
         <p>
-          <a href="/patient/messages">{t('patient.messages.unread', { count: messages })}</a>
+          <a href="/patient/messages">{t('clinical.unread', { count: messages })}</a>
         </p>
       )}
     </Panel>

@@ -76,15 +76,15 @@ function Facts({ request }: { request: RequestView }) {
 function Answer({ request, onRefused }: { request: RequestView; onRefused: (height: number) => void }) {
   const [reason, setReason] = useState('');
   const check = (): Problem[] =>
-    reason.trim() === '' ? [{ field: 'reason', text: t('patient.request.reason.wrong') }] : [];
+    reason.trim() === '' ? [{ field: 'reason', text: t('sharing.request.reason.wrong') }] : [];
   return (
     <>
       <div class="actions">
         <Link kind="primary" to={`/patient/sharing/new?request=${request.id}&to=${request.from}`}>
-          {t('patient.request.approve')}
+          {t('sharing.request.approve')}
         </Link>
       </div>
-      <Panel title={t('patient.request.refuse')}>
+      <Panel title={t('sharing.request.refuse')}>
         <KeptForm
           call="patient.refuse"
           draft={`refusal:${request.id}`}
@@ -93,15 +93,15 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: (heig
           check={check}
           input={() => ({ id: request.id, reason })}
           onSent={({ height }) => onRefused(height)}
-          action={t('patient.request.refuse')}
+          action={t('sharing.request.refuse')}
           kind="danger"
           working={t('design.commit.waiting')}
         >
           {(problems) => (
             <TextArea
               name="reason"
-              label={t('patient.request.reason')}
-              hint={t('patient.request.reason.hint')}
+              label={t('sharing.request.reason')}
+              hint={t('sharing.request.reason.hint')}
               problems={problems}
               value={reason}
               onInput={setReason}

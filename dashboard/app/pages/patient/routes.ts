@@ -1,12 +1,12 @@
 import { pagesOf } from '../../router/routes.ts';
 import type { Route } from '../../router/routes.ts';
-import { entryForm, messages, nodeView, record, series } from '../record/routes.ts';
+import { entryForm, messages, nodeView, record, RECORD_WORDS, series } from '../record/routes.ts';
 
-const page = pagesOf('patient', ['clinical', 'reading']);
+const page = pagesOf('patient', RECORD_WORDS);
 /** What can be written into as well. */
-const written = pagesOf('patient', ['clinical', 'reading', 'entry']);
+const written = pagesOf('patient', [...RECORD_WORDS, 'entry']);
 /** Guardians, and the record in one's care. */
-const inCare = pagesOf('patient', ['clinical', 'reading', 'entry', 'ties']);
+const inCare = pagesOf('patient', [...RECORD_WORDS, 'entry', 'ties']);
 
 export const patientRoutes: Route[] = [
   {
@@ -14,10 +14,10 @@ export const patientRoutes: Route[] = [
     section: 'patient-home',
   },
   page('/records', 'patient.records.title', () => import('./timeline.tsx'), 2),
-  written('/records/:id', 'patient.record.title', record),
-  page('/records/:id/node', 'patient.node.title', nodeView),
+  written('/records/:id', 'record.title', record),
+  page('/records/:id/node', 'record.node.title', nodeView),
   pagesOf('patient', ['sealed', 'patient'])('/sealed', 'sealed.title', () => import('./sealed.tsx')),
-  page('/series/:code', 'patient.series.title', series),
+  page('/series/:code', 'record.series.title', series),
   page('/messages', 'patient.messages.title', messages, 2),
   page('/messages/:person', 'patient.messages.title', messages),
   written('/add', 'patient.add.title', () => import('./add.tsx'), 3),
@@ -31,10 +31,10 @@ export const patientRoutes: Route[] = [
   page('/requests/:id', 'patient.request.title', () => import('./request.tsx')),
   page('/doctors', 'patient.doctors.title', () => import('./doctors.tsx'), 7),
   inCare('/guardians', 'patient.guardians.menu', () => import('./guardians.tsx'), 11),
-  inCare('/wards/:patient', 'patient.record.title', () => import('./ward.tsx')),
-  inCare('/wards/:patient/records/:id', 'patient.record.title', record),
-  inCare('/wards/:patient/records/:id/node', 'patient.node.title', nodeView),
-  inCare('/wards/:patient/series/:code', 'patient.series.title', series),
+  inCare('/wards/:patient', 'record.title', () => import('./ward.tsx')),
+  inCare('/wards/:patient/records/:id', 'record.title', record),
+  inCare('/wards/:patient/records/:id/node', 'record.node.title', nodeView),
+  inCare('/wards/:patient/series/:code', 'record.series.title', series),
   page('/emergency', 'patient.emergency.title', () => import('./emergency.tsx'), 8),
   page('/devices', 'patient.devices.title', () => import('./devices.tsx'), 9),
   page('/download', 'patient.download.title', () => import('./download.tsx'), 10),

@@ -28,7 +28,7 @@ export function Page() {
     <Frame title={t('patient.share.title')}>
       <Ready state={recipients}>
         {(list) =>
-          list.length === 0 ? <Empty title={t('patient.share.who.wrong')} /> : <Wizard recipients={list} />
+          list.length === 0 ? <Empty title={t('sharing.new.who.wrong')} /> : <Wizard recipients={list} />
         }
       </Ready>
     </Frame>
@@ -51,7 +51,7 @@ function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
     <Steps
       steps={shareSteps(recipients, nowMs)}
       initial={initial}
-      submitLabel={t('patient.share.sign')}
+      submitLabel={t('sharing.new.sign')}
       onSubmit={(values) => void submit(values)}
       isBusy={share.isRunning}
       onCancel={() => navigate('/patient/sharing')}
@@ -71,12 +71,12 @@ function Before({ values, recipients }: { values: ShareValues; recipients: reado
   const name = found === undefined ? '' : recipientText(found);
   const date = dateText(Date.parse(`${values.until}T00:00:00Z`), 'UTC');
   return (
-    <Notice title={t('patient.share.before')}>
+    <Notice title={t('sharing.new.before')}>
       <p>{t('patient.share.before.does', { name, date })}</p>
       <p>{t('patient.share.before.name')}</p>
       <p>{t('patient.share.before.revoke')}</p>
       <p>
-        <strong>{t('patient.share.before.not')}</strong>
+        <strong>{t('sharing.new.before.not')}</strong>
       </p>
     </Notice>
   );
@@ -87,7 +87,7 @@ function Shared({ height, isOnRecord }: { height: number; isOnRecord: boolean })
     <div role="status" class="stack">
       <Notice tone="good" title={t('patient.share.done')}>
         <CommitLine height={height} isSaved={false} />
-        {isOnRecord ? null : <p>{t('patient.share.done.copy')}</p>}
+        {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
       </Notice>
       <Link to="/patient/sharing">{t('patient.share.done.list')}</Link>
     </div>

@@ -24,7 +24,7 @@ export function Page() {
   );
   return (
     <Frame title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
-      <Agreed height={height} what={t('patient.sharing.revoked')} />
+      <Agreed height={height} what={t('sharing.revoked')} />
       <Ready state={state}>
         {(grants) => (
           <>
@@ -90,8 +90,7 @@ function GrantPanel({
 }) {
   const name = personText(grant.delegateName, grant.delegate);
   const role = ROLES.find((each) => each === grant.delegateRole);
-  const what =
-    grant.categories.length === 0 ? t('patient.sharing.what.unknown') : categoryNames(grant.categories);
+  const what = grant.categories.length === 0 ? t('sharing.what.unknown') : categoryNames(grant.categories);
   const tag = role === undefined ? null : <Tag>{t(`shell.role.${role}`)}</Tag>;
   return (
     <Panel title={name} actions={tag}>
@@ -101,27 +100,23 @@ function GrantPanel({
         {grant.isOwn ? null : (
           <span>{t('patient.sharing.by', { name: personText(grant.issuerName, grant.issuer) })}</span>
         )}
-        {grant.state === 'over' ? <Tag>{t('patient.sharing.state.over')}</Tag> : null}
-        {grant.state === 'revoked' ? <Tag tone="halt">{t('patient.sharing.state.revoked')}</Tag> : null}
+        {grant.state === 'over' ? <Tag>{t('sharing.state.over')}</Tag> : null}
+        {grant.state === 'revoked' ? <Tag tone="halt">{t('sharing.state.revoked')}</Tag> : null}
       </p>
       <Summary
         rows={[
           { label: t('patient.sharing.what'), value: what },
           ...(grant.months.length === 0
             ? []
-            : [{ label: t('patient.share.months'), value: periodText(grant) }]),
+            : [{ label: t('sharing.new.months'), value: periodText(grant) }]),
           ...(grant.purpose === ''
             ? []
             : [{ label: t('patient.sharing.why'), value: purposeName(grant.purpose) }]),
         ]}
       />
       {onRevoke === undefined ? null : (
-        <Button
-          kind="danger"
-          onClick={() => onRevoke(grant)}
-          label={`${t('patient.sharing.revoke')}: ${name}`}
-        >
-          {t('patient.sharing.revoke')}
+        <Button kind="danger" onClick={() => onRevoke(grant)} label={`${t('sharing.revoke')}: ${name}`}>
+          {t('sharing.revoke')}
         </Button>
       )}
       <Answers grant={grant.id} name={name} isRunning={grant.state === 'running'} unread={unread} />

@@ -32,14 +32,14 @@ export function Page() {
         <CategoryField value={category} onChange={setCategory} />
         <TextField
           name="words"
-          label={t('patient.records.search')}
-          hint={t('patient.records.search.hint')}
+          label={t('record.list.search')}
+          hint={t('record.list.search.hint')}
           type="search"
           value={typed}
           onInput={setTyped}
         />
         <Button type="submit" kind="secondary">
-          {t('patient.records.search.action')}
+          {t('record.list.search.action')}
         </Button>
       </form>
       <Ready state={state}>

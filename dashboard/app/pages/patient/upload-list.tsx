@@ -86,7 +86,7 @@ function Line({ step, label }: { step: Step | undefined; label: string }) {
       )}
       {step === undefined ? null : (
         <p class="soft">
-          {t('patient.upload.bytes', { done: sizeText(step.done), total: sizeText(step.total) })}
+          {t('record.file.bytes', { done: sizeText(step.done), total: sizeText(step.total) })}
         </p>
       )}
     </div>

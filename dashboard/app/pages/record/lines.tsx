@@ -13,7 +13,7 @@ export function ChartBanner({ chart: { banner } }: { chart: Chart }) {
   if (banner !== null) return <PatientBanner banner={banner} />;
   return (
     <Notice>
-      <p>{t('patient.records.newest')}</p>
+      <p>{t('record.list.newest')}</p>
     </Notice>
   );
 }
@@ -24,11 +24,11 @@ export function Lines({ chart, base, onEarlier }: { chart: Chart; base: string; 
   if (lines.length === 0 && coming === 0) {
     return (
       <>
-        <Empty title={t('patient.records.empty')}>
-          <p>{t('patient.records.empty.text')}</p>
+        <Empty title={t('record.list.empty')}>
+          <p>{t('record.list.empty.text')}</p>
         </Empty>
         <ProofLine {...proof} />
-        {wasAsked ? <p class="soft">{t('patient.records.asked')}</p> : null}
+        {wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
       </>
     );
   }
@@ -37,7 +37,7 @@ export function Lines({ chart, base, onEarlier }: { chart: Chart; base: string; 
       <>
         <Results results={results} base={base} />
         <Days lines={lines} base={base}>
-          <Loading what={t('patient.records.coming', { count: coming })} />
+          <Loading what={t('record.list.coming', { count: coming })} />
         </Days>
       </>
     );
@@ -48,12 +48,12 @@ export function Lines({ chart, base, onEarlier }: { chart: Chart; base: string; 
       <Days lines={lines} base={base}>
         {left === 0 ? null : (
           <Button kind="secondary" onClick={onEarlier}>
-            {t('patient.records.earlier', { count: left })}
+            {t('record.list.earlier', { count: left })}
           </Button>
         )}
       </Days>
-      {isComplete ? <ProofLine {...proof} /> : <p>{t('patient.records.incomplete')}</p>}
-      {wasAsked ? <p class="soft">{t('patient.records.asked')}</p> : null}
+      {isComplete ? <ProofLine {...proof} /> : <p>{t('record.list.incomplete')}</p>}
+      {wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
     </>
   );
 }

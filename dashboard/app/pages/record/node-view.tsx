@@ -14,7 +14,7 @@ export function Page({ parameters }: PageProps) {
   const id = parameters['id'] ?? '';
   const state = useCall('record.node-view', { patient: place.patient, record: id });
   return (
-    <Frame title={t('patient.node.title')} lead={t('patient.node.lead')} isWide>
+    <Frame title={t('record.node.title')} lead={t('record.node.lead')} isWide>
       <RecordReady state={state} place={place}>
         {(view) => <Sealed view={view} />}
       </RecordReady>
@@ -29,39 +29,39 @@ function Sealed({ view }: { view: NodeView }) {
   const code = (text: string) => <Data isCode>{text}</Data>;
   return (
     <>
-      <Panel title={t('patient.node.stored')}>
+      <Panel title={t('record.node.stored')}>
         <Summary
           rows={[
-            { label: t('patient.node.header'), value: code(view.header) },
-            { label: t('patient.node.body'), value: code(view.body) },
+            { label: t('record.node.header'), value: code(view.header) },
+            { label: t('record.node.body'), value: code(view.body) },
             {
-              label: t('patient.record.size'),
-              value: t('patient.node.size', { header: view.headerBytes, body: numberText(view.bodyBytes) }),
+              label: t('record.size'),
+              value: t('record.node.size', { header: view.headerBytes, body: numberText(view.bodyBytes) }),
             },
-            { label: t('patient.node.slots'), value: t('patient.node.slots.text', { count: view.slots }) },
+            { label: t('record.node.slots'), value: t('record.node.slots.text', { count: view.slots }) },
           ]}
         />
-        <h3>{t('patient.node.cipher')}</h3>
+        <h3>{t('record.node.cipher')}</h3>
         <pre class="source" dir="ltr" tabIndex={0} translate={false}>
           {rowsOfHex(view.cipherHex)}
         </pre>
       </Panel>
-      <Panel title={t('patient.node.ledger')}>
+      <Panel title={t('record.node.ledger')}>
         <Summary
           rows={[
-            { label: t('patient.node.account'), value: code(view.patient) },
-            { label: t('patient.node.writer'), value: code(view.writer) },
-            { label: t('patient.node.sequence'), value: <Data>{view.sequence}</Data> },
-            { label: t('patient.node.block'), value: <Data>{view.anchoredHeight}</Data> },
-            { label: t('patient.node.hash'), value: code(view.blockHash) },
-            { label: t('patient.node.root'), value: code(view.stateRoot) },
-            { label: t('patient.node.signers'), value: <Data>{view.signers.join(', ')}</Data> },
+            { label: t('record.node.account'), value: code(view.patient) },
+            { label: t('record.node.writer'), value: code(view.writer) },
+            { label: t('record.node.sequence'), value: <Data>{view.sequence}</Data> },
+            { label: t('record.node.block'), value: <Data>{view.anchoredHeight}</Data> },
+            { label: t('record.node.hash'), value: code(view.blockHash) },
+            { label: t('record.node.root'), value: code(view.stateRoot) },
+            { label: t('record.node.signers'), value: <Data>{view.signers.join(', ')}</Data> },
           ]}
         />
         <ProofLine {...view.proof} />
       </Panel>
-      <Panel title={t('patient.node.hidden')}>
-        <p>{t('patient.node.hidden.text')}</p>
+      <Panel title={t('record.node.hidden')}>
+        <p>{t('record.node.hidden.text')}</p>
       </Panel>
     </>
   );

@@ -28,7 +28,7 @@ import { t } from '../../words/translate.ts';
 import { Course } from '../parts/course.tsx';
 import { foundClass, headText, Marks } from '../parts/read-line.tsx';
 import { RecordActs } from '../parts/record-acts.tsx';
-import { whoText } from '../parts/acts.ts';
+import { personText } from '../parts/names.ts';
 import { BackLink } from './back-link.tsx';
 import { placeOf } from './place.ts';
 import { RecordReady } from './record-ready.tsx';
@@ -41,7 +41,7 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('record.open', { patient: place.patient, record: parameters['id'] ?? '' });
   const title = state.kind === 'ready' ? titleOf(state.value) : '';
   return (
-    <Frame title={title === '' ? t('patient.record.title') : title} isWide>
+    <Frame title={title === '' ? t('record.title') : title} isWide>
       <RecordReady state={state} place={place}>
         {(record) => <Opened record={record} base={place.base} />}
       </RecordReady>
@@ -61,9 +61,9 @@ function Opened({ record, base }: { record: RecordView; base: string }) {
       <PatientBanner banner={record.banner} />
       {read?.struck == null ? null : (
         <Notice tone="halt" title={said(read.struck)}>
-          <p>{t('patient.record.struck')}</p>
+          <p>{t('record.struck')}</p>
           {record.amendedBy === '' ? null : (
-            <Link to={`${base}/records/${record.amendedBy}`}>{t('patient.record.newer.open')}</Link>
+            <Link to={`${base}/records/${record.amendedBy}`}>{t('record.newer.open')}</Link>
           )}
         </Notice>
       )}
@@ -72,7 +72,7 @@ function Opened({ record, base }: { record: RecordView; base: string }) {
         <Summary rows={rowsOf(record)} />
         <ProofLine {...record.proof} />
         <p>
-          <Link to={`${base}/records/${record.id}/node`}>{t('patient.record.node')}</Link>
+          <Link to={`${base}/records/${record.id}/node`}>{t('record.node')}</Link>
         </p>
       </Panel>
       {read?.type === 'Observation' && read.struck === null ? (
@@ -138,23 +138,23 @@ function Finding({ read }: { read: ReadView }) {
 function rowsOf({ read, isOwn, writer, writerName, category, anchoredMs, json }: RecordView) {
   const usual = read?.type === 'Observation' ? usualRangeOf(json) : '';
   return [
-    ...(usual === '' ? [] : [{ label: t('patient.results.usual'), value: <Data>{usual}</Data> }]),
+    ...(usual === '' ? [] : [{ label: t('record.results.usual'), value: <Data>{usual}</Data> }]),
     {
-      label: t('patient.record.when'),
+      label: t('record.when'),
       value: read === null || said(read.time) === '' ? t('design.unknown') : <Data>{said(read.time)}</Data>,
     },
     ...(read === null || said(read.by) === ''
       ? []
-      : [{ label: t('patient.record.by'), value: <Data>{said(read.by)}</Data> }]),
+      : [{ label: t('record.by'), value: <Data>{said(read.by)}</Data> }]),
     {
-      label: t('patient.record.written'),
+      label: t('record.written'),
       value: (
         <>
-          {whoText(writerName, writer, isOwn)}, <Time atMs={anchoredMs} />
+          {isOwn ? t('clinical.you') : personText(writerName, writer)}, <Time atMs={anchoredMs} />
         </>
       ),
     },
-    { label: t('patient.record.category'), value: categoryName(category) },
+    { label: t('record.category'), value: categoryName(category) },
   ];
 }
 
@@ -163,26 +163,26 @@ function Technical({ record }: { record: RecordView }) {
   const { period, read, mediaType, bytes, height, json, attachments } = record;
   return (
     <>
-      {json === null && attachments.length === 0 ? <p>{t('patient.record.unshown')}</p> : null}
+      {json === null && attachments.length === 0 ? <p>{t('record.unshown')}</p> : null}
       <details class="panel">
-        <summary>{t('patient.record.technical')}</summary>
+        <summary>{t('record.technical')}</summary>
         <Summary
           rows={[
             {
-              label: t('patient.record.month'),
+              label: t('record.month'),
               value: period === 'all' ? t('clinical.period.all') : <Data>{period}</Data>,
             },
-            { label: t('patient.record.kind'), value: <Data>{read?.type ?? mediaType}</Data> },
+            { label: t('record.kind'), value: <Data>{read?.type ?? mediaType}</Data> },
             {
-              label: t('patient.record.size'),
-              value: t('patient.record.bytes', { count: numberText(bytes) }),
+              label: t('record.size'),
+              value: t('record.bytes', { count: numberText(bytes) }),
             },
           ]}
         />
         <CommitLine isSaved={false} height={height} />
         {json === null ? null : (
           <>
-            <p class="soft small">{t('patient.record.source.note')}</p>
+            <p class="soft small">{t('record.source.note')}</p>
             <pre class="source" dir="ltr" tabIndex={0} translate={false}>
               {json}
             </pre>
@@ -202,7 +202,7 @@ function Attachment({ attachment }: { attachment: RecordView['attachments'][numb
     setUrl(made);
     return () => URL.revokeObjectURL(made);
   }, [bytes, mediaType]);
-  const name = title === '' ? t('patient.record.file') : title;
+  const name = title === '' ? t('record.file') : title;
   const suffix = mediaType.split('/')[1] ?? 'bin';
   return (
     <Panel title={name}>
@@ -221,7 +221,7 @@ function Attachment({ attachment }: { attachment: RecordView['attachments'][numb
             Promise.resolve({ name: `${name}.${suffix === 'plain' ? 'txt' : suffix}`, mediaType, bytes })
           }
         >
-          {t('patient.record.save')}
+          {t('record.save')}
         </DownloadButton>
       </div>
     </Panel>
@@ -233,6 +233,6 @@ function Pdf({ url, name }: { url: string; name: string }) {
   return navigator.pdfViewerEnabled ? (
     <iframe class="document-frame" src={url} title={name} />
   ) : (
-    <p class="soft">{t('patient.record.pdf')}</p>
+    <p class="soft">{t('record.pdf')}</p>
   );
 }

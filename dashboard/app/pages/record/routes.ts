@@ -1,6 +1,9 @@
 import { pagesOf } from '../../router/routes.ts';
 import type { Route } from '../../router/routes.ts';
 
+/** Of the pages that patients and doctors have in common. */
+export const RECORD_WORDS = ['clinical', 'reading', 'record', 'contact', 'sharing'] as const;
+
 /** What anybody opens of a record that she may read. */
 export const record = () => import('./record.tsx');
 export const nodeView = () => import('./node-view.tsx');

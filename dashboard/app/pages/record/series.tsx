@@ -22,7 +22,7 @@ export function Page({ parameters }: PageProps) {
           <Measured page={page}>
             {place.reader === 'patient' ? (
               <>
-                <p>{t('patient.series.empty.text')}</p>
+                <p>{t('record.series.empty.text')}</p>
                 <Link to="/patient/add">{t('patient.home.add')}</Link>
               </>
             ) : null}

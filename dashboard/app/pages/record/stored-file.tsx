@@ -24,22 +24,22 @@ export function StoredFile({ file }: { file: FileView }) {
   const { step } = save;
   const label =
     step === undefined
-      ? t('patient.file.opening')
-      : t('patient.upload.bytes', { done: sizeText(step.done), total: sizeText(step.total) });
+      ? t('record.file.opening')
+      : t('record.file.bytes', { done: sizeText(step.done), total: sizeText(step.total) });
   return (
-    <Panel title={t('patient.file.title')}>
+    <Panel title={t('record.file.title')}>
       <Summary
         rows={[
-          { label: t('patient.record.size'), value: sizeText(file.bytes) },
-          { label: t('patient.record.kind'), value: file.mediaType },
+          { label: t('record.size'), value: sizeText(file.bytes) },
+          { label: t('record.kind'), value: file.mediaType },
         ]}
       />
-      <p class="soft">{t('patient.file.note')}</p>
+      <p class="soft">{t('record.file.note')}</p>
       {save.isRunning ? <Progress step={step} label={label} /> : null}
       {save.error === undefined ? null : <Failure error={save.error} />}
       <div class="actions">
         <Button isBusy={save.isRunning} onClick={() => void start()}>
-          {t('patient.file.save')}
+          {t('record.file.save')}
         </Button>
         {save.isRunning ? (
           <Button kind="secondary" onClick={save.stop}>

@@ -14,10 +14,10 @@ const CLOCK_SKEW_MS = 120_000;
 export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: string }) {
   return (
     <section aria-labelledby="vitals-title" class="stack">
-      <h2 id="vitals-title">{t('patient.home.vitals')}</h2>
+      <h2 id="vitals-title">{t('clinical.latest')}</h2>
       {vitals.length === 0 ? (
-        <Empty title={t('patient.home.vitals.empty')}>
-          <p>{t('patient.home.vitals.empty.text')}</p>
+        <Empty title={t('clinical.latest.empty')}>
+          <p>{t('clinical.latest.empty.text')}</p>
           {base === '/patient' ? <Link to="/patient/add">{t('patient.home.add')}</Link> : null}
         </Empty>
       ) : (
@@ -29,7 +29,7 @@ export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: s
       )}
       {vitals.length < 2 ? null : (
         <p>
-          <a href={`${base}/series/all`}>{t('patient.series.all.link')}</a>
+          <a href={`${base}/series/all`}>{t('clinical.latest.all')}</a>
         </p>
       )}
       {base === '/patient' ? (

@@ -59,4 +59,16 @@ export const words: Translation<typeof en> = {
   'clinical.draft.restored': 'أُعيد ما كتبته حتى {time}',
   'clinical.draft.where': 'بقي في هذا المتصفح مقفلا ولم يُرسل إلى أحد.',
   'clinical.draft.discard': 'تخلص منه',
+  'clinical.latest': 'أحدث العلامات الحيوية',
+  'clinical.latest.empty': 'لا قياسات في الشهرين الأخيرين',
+  'clinical.latest.empty.text': 'تظهر حين يضيف جهاز أو تضيف أنت قياسا.',
+  'clinical.unread': {
+    one: 'رسالة جديدة واحدة',
+    two: 'رسالتان جديدتان',
+    few: '{count} رسائل جديدة',
+    other: '{count} رسالة جديدة',
+  },
+  'clinical.latest.all': 'اعرضها كلها على خط زمني واحد',
+  'clinical.unnamed': 'الحساب {id}',
+  'clinical.you': 'أنت',
 };

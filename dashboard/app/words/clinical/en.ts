@@ -57,4 +57,11 @@ export const words = {
   'clinical.draft.restored': 'Brought back: what you typed until {time}',
   'clinical.draft.where': 'It stayed in this browser, locked, and was not sent to anybody.',
   'clinical.draft.discard': 'Discard it',
+  'clinical.latest': 'Latest vital signs',
+  'clinical.latest.empty': 'No measurements in the last two months',
+  'clinical.latest.empty.text': 'They appear when a device or you add one.',
+  'clinical.unread': { one: '{count} new message', other: '{count} new messages' },
+  'clinical.latest.all': 'See all of them together',
+  'clinical.unnamed': 'Account {id}',
+  'clinical.you': 'You',
 };

@@ -1,7 +1,7 @@
 import type { AccessLine } from '../../worker/patient/audit.ts';
 import { hasWord, t } from '../../words/translate.ts';
-import type { words } from '../patient/words/en-home.ts';
-import { personText } from './names.ts';
+import type { words } from './words/en-home.ts';
+import { personText } from '../parts/names.ts';
 
 type ActKey = Extract<keyof typeof words, `patient.act.${string}`>;
 
@@ -10,16 +10,12 @@ const SEEING = new Set(['access.request', 'access.search', 'access.report', 'eme
 
 export const hasSeen = ({ kind }: AccessLine): boolean => SEEING.has(kind);
 
-/** Somebody by name, or by the first digits of the account when the name is not known here. */
-export function whoText(name: string, id: string, isOwn: boolean): string {
-  return isOwn ? t('patient.accesses.you') : personText(name, id);
-}
-
 /** Who did it; somebody without a name by role and institution. */
 export function actorText({ actorName, actorRole, actorHome, actor, isOwn }: AccessLine): string {
   // A first administrator is called by institution and seat, `north 1`, which tells a patient nothing.
   const isSeat = actorRole === 'administrator' && actorName.replace(/ \d+$/, '') === actorHome;
-  if (isOwn || (actorName !== '' && !isSeat)) return whoText(actorName, actor, isOwn);
+  if (isOwn) return t('clinical.you');
+  if (actorName !== '' && !isSeat) return actorName;
   if (actorRole === 'device') return t('patient.accesses.device', { id: actor.slice(0, 8) });
   if (actorRole === 'administrator') return t('patient.accesses.administrator', { home: actorHome });
   return personText('', actor);
