@@ -66,6 +66,7 @@ const WORKER_LOTS = {
   keys: ['dashboard/app/worker/account/entry.ts', 'node/client/institutions/roster.ts'],
   record: [
     'dashboard/app/worker/account/application.ts',
+    'dashboard/app/worker/lazy.ts',
     'dashboard/app/worker/patient/home.ts',
     'node/client/audit/audit.ts',
     'node/client/sharing/care.ts',

@@ -19,6 +19,8 @@ interface Viewer {
   address: string;
   /** The session that it was opened with. */
   session: string | undefined;
+  /** Whose session that is, hex. */
+  account: string | undefined;
 }
 
 const SESSION_ENDED = frame('session', JSON.stringify({ state: 'ended' }));
@@ -26,7 +28,7 @@ const SESSION_ENDED = frame('session', JSON.stringify({ state: 'ended' }));
 const SESSION_CLOSED = frame('session', JSON.stringify({ state: 'closed' }));
 
 /**
- * Live views by server-sent events: `block`, `status`, `peer` and `session`.
+ * Live views by server-sent events: `block`, `status`, `peer`, `session` and `advice`.
  *
  * A new viewer gets the status and the recent blocks at once. A status at least every HEARTBEAT_MS is the
  * heartbeat. Number of viewers, per address and altogether, and what may lie unread for each are bounded.
@@ -82,7 +84,12 @@ export class EventHub {
    */
   attach(
     response: ServerResponse,
-    init: { address: string; afterHeight: number; session?: { id: string } | 'ended' | undefined },
+    init: {
+      address: string;
+      afterHeight: number;
+      session?: { id: string } | 'ended' | undefined;
+      account?: string | undefined;
+    },
   ): void {
     const fromAddress = [...this.#viewers].filter(({ address }) => address === init.address).length;
     if (this.#viewers.size >= this.#limits.streamsMax || fromAddress >= this.#limits.streamsPerAddressMax) {
@@ -96,7 +103,7 @@ export class EventHub {
     for (const block of this.#recent) if (block.height > init.afterHeight) first.push(blockFrame(block));
     if (init.session === 'ended') first.push(SESSION_ENDED);
     const session = typeof init.session === 'object' ? init.session.id : undefined;
-    const viewer: Viewer = { response, address: init.address, session };
+    const viewer: Viewer = { response, address: init.address, session, account: init.account };
     this.#viewers.add(viewer);
     if (session !== undefined) this.onWatch(session, true);
     response.once('close', () => this.#drop(viewer));
@@ -138,6 +145,11 @@ export class EventHub {
           return;
         case 'peer':
           this.#broadcast(frame('peer', JSON.stringify({ node: toHex(event.node), state: event.state })));
+          return;
+        case 'advice':
+          for (const viewer of this.#viewers)
+            if (viewer.session !== undefined && viewer.account === toHex(event.reader))
+              this.#send(viewer, frame('advice', '{}'));
           return;
       }
     } catch (error) {

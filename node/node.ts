@@ -109,6 +109,7 @@ class RunningNode implements PhrNode {
       rows: parts.store,
       get: (key) => parts.application.state.get(key),
       request: (node, protocol, bytes, options) => parts.network.request(node, protocol, bytes, options),
+      onArrival: (reader) => this.#hub.emit({ kind: 'advice', reader }),
     });
     parts.application.onCommit(({ events }) => this.#advice.committed(events));
     this.services = createNodeServices({

@@ -174,6 +174,7 @@ function send(ctx: Context, route: Route, answer: Answer, caller: Caller, hub: E
         address: caller.address,
         afterHeight: Number(ctx.get('Last-Event-ID')) || 0,
         session: caller.session,
+        account: accountKey(caller.actor),
       });
       // From here on the hub writes to the response.
       ctx.respond = false;

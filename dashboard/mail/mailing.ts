@@ -82,6 +82,7 @@ export class Mailing {
     // A backup that was put back has people who left since.
     for (const person of this.#book.people()) this.#accountOf(person);
     this.#unsubscribe = services.onEvent((event) => {
+      if (event.kind === 'advice') this.#takeAdvice(event.reader);
       if (event.kind !== 'block') return;
       this.#newest = event.block.height;
       this.#cancelReading ??= clock.setTimeout(() => this.#read(), 0);
@@ -163,6 +164,17 @@ export class Mailing {
     );
     if (told.length > 0 || this.#height - this.#noted >= NOTED_EACH) this.#note(told);
     if (told.length > 0 && this.#failures === 0) this.#sendAfter(0);
+  }
+
+  /** The note is on the disk, whatever becomes of the mail. */
+  #takeAdvice(reader: Uint8Array): void {
+    if (this.#book.find(reader) === undefined) return;
+    try {
+      this.#note([{ topic: 'news', people: [reader], isForOffice: false }]);
+      if (this.#failures === 0) this.#sendAfter(0);
+    } catch (error) {
+      this.#init.logger.error(describeFailure(error), 'mailing-failed');
+    }
   }
 
   #note(told: Parameters<MailBook['count']>[1]): void {

@@ -84,14 +84,17 @@ const MONTH = /^(\d{4})-(0[1-9]|1[0-2])(?:$|-)/;
  * wherever it is read, so that two clients never sort one record into two compartments.
  */
 export function clinicalMonthOf(resource: unknown): string {
+  const match = MONTH.exec(clinicalDateOf(resource));
+  return match ? `${match[1]}-${match[2]}` : PERIOD_ALL;
+}
+
+/** When it happened, as it was written; '' when it does not say. A year alone counts: a later field is about something else. */
+export function clinicalDateOf(resource: unknown): string {
   const type = resourceTypeOf(resource);
   const paths = (Object.hasOwn(DATES, type) ? DATES[type] : undefined) ?? OTHERWISE;
   for (const path of paths) {
     const text = textOf(at(resource, ...path));
-    if (text === undefined) continue;
-    const match = MONTH.exec(text);
-    // A date with the year alone ends the search: a later field is about something else.
-    return match ? `${match[1]}-${match[2]}` : PERIOD_ALL;
+    if (text !== undefined) return text;
   }
-  return PERIOD_ALL;
+  return '';
 }

@@ -109,5 +109,6 @@ export { zoneOf } from './import/table/zone.ts';
 export * from './vital-sign-codes.ts';
 export { simulateWearable } from './wearable.ts';
 export type { WearableInit } from './wearable.ts';
-export { searchTermsOf } from './search-terms.ts';
+export { plainWordsOf, searchTermsOf } from './search-terms.ts';
+export { searchedWordsIn, similarWords } from './similar-words.ts';
 export { searchKeywordsOf, wordsOf } from './words.ts';

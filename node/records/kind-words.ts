@@ -28,11 +28,20 @@ const WORDS: Readonly<Record<string, string>> = {
   Procedure: 'procedure procedures operation operations surgery surgeries عملية عمليات إجراء إجراءات',
 };
 
-const KINDS = Map.groupBy(
-  Object.entries(WORDS).flatMap(([type, words]) => wordsOf(words).map((word) => ({ word, type }))),
-  ({ word }) => word,
-);
+/** And for all values that are flagged so. */
+const FLAGS: Readonly<Record<string, string>> = {
+  abnormal: 'abnormal',
+  critical: 'critical حرج حرجة',
+  high: 'high elevated raised مرتفع مرتفعة',
+  low: 'low منخفض منخفضة',
+};
 
-/** Keywords of the kinds that a word means; empty for most words. */
-export const kindsMeant = (word: string): string[] =>
-  (KINDS.get(word) ?? []).map(({ type }) => `type:${type.toLowerCase()}`);
+const meanings = (label: string, table: Readonly<Record<string, string>>) =>
+  Object.entries(table).flatMap(([name, words]) =>
+    wordsOf(words).map((word) => ({ word, keyword: `${label}:${name.toLowerCase()}` })),
+  );
+
+const KINDS = Map.groupBy([...meanings('type', WORDS), ...meanings('flag', FLAGS)], ({ word }) => word);
+
+/** Keywords of the kinds and flags that a word means; empty for most words. */
+export const kindsMeant = (word: string): string[] => (KINDS.get(word) ?? []).map(({ keyword }) => keyword);

@@ -1,4 +1,6 @@
+import { clinicalDateOf } from './clinical-month.ts';
 import { isInRange, rangeKeywordsOf } from './numeric-buckets.ts';
+import { isDate, partsOf } from './query-parts.ts';
 import { measuredSignOf } from './units.ts';
 
 /** Why a text that was meant as a range is none. */
@@ -12,8 +14,6 @@ const MEANT =
   /^(?:(?:loinc:|http:\/\/loinc\.org\|)?\d{1,7}-\d\s*(?:[<>=]|\.\.)|[<>=]{1,2}(?:$|-?\d)|-?\d+(?:\.\d+)?\.\.-?\d)/i;
 const PARTS = /^(?:loinc:|http:\/\/loinc\.org\|)?(\d{1,7}-\d)(>=|<=|>|<|=)(.*)$/i;
 const NUMBER = /^-?\d{1,6}(?:\.\d{1,4})?$/;
-
-const partsOf = (query: string): string[] => query.trim().split(/\s+/u);
 
 /**
  * What is wrong with the first part of a query that was meant as a range and is none, which would otherwise be searched
@@ -33,14 +33,17 @@ export function rangeFaultOf(query: string): RangeFault | undefined {
 }
 
 /**
- * Whether an opened resource is in every range of a query; true when it has none. A search over buckets may find what
- * lies beside a range: whoever opens the hits leaves out with this what is not in it.
+ * Whether an opened resource is in every range of a query, and of its day; true when it has neither. A search over buckets or
+ * months may find what lies beside: whoever opens the hits leaves out with this what is not in it.
  * @param query as it was searched for; several texts are one query
  */
 export function isInRangesOf(query: string | readonly string[], resource: unknown): boolean {
   return [query]
     .flat()
     .flatMap(partsOf)
-    .filter((part) => rangeKeywordsOf(part) !== undefined)
-    .every((part) => isInRange(part, resource));
+    .every((part) =>
+      isDate(part)
+        ? clinicalDateOf(resource).startsWith(part)
+        : rangeKeywordsOf(part) === undefined || isInRange(part, resource),
+    );
 }

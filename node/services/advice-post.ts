@@ -26,6 +26,8 @@ export interface AdvicePostInit extends Pick<HardeningInit, 'nodeId' | 'request'
   /** The newest state. */
   readonly get: Get;
   readonly rows: AdviceRows;
+  /** Once for each note that has come for somebody here. */
+  readonly onArrival: (reader: Uint8Array) => void;
 }
 
 /** A note on its way to the other of the two. */
@@ -105,7 +107,7 @@ export class AdvicePost {
     if (!equalBytes(reader.home, nodeId)) throw new ServiceError('forbidden', { what: 'advice' });
     const kept = { note, isOwn: false, box };
     this.#requireRoom(reader.id, grant, kept);
-    this.#shelf.keep(reader.id, grant, kept, clock.now());
+    if (this.#shelf.keep(reader.id, grant, kept, clock.now())) this.#init.onArrival(reader.id);
   }
 
   #requireRoom(reader: Uint8Array, grant: Grant, note: KeptNote): void {

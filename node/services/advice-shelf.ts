@@ -46,11 +46,11 @@ export class AdviceShelf {
     return isKnown || notes.filter((one) => one.isOwn === isOwn).length < ADVICE_NOTES_MAX;
   }
 
-  /** Durable when it returns. What was said stays said: a note that is there is not written over. */
-  keep(reader: Uint8Array, grant: Grant, { note, isOwn, box }: KeptNote, nowMs: number): void {
+  /** Durable when it returns. What was said stays said: a note that is there is not written over. @returns whether it is new */
+  keep(reader: Uint8Array, grant: Grant, { note, isOwn, box }: KeptNote, nowMs: number): boolean {
     const key = concatBytes(reader, grant.id);
     const { notes = [], unread = 0 } = this.#thread(key) ?? {};
-    if (notes.some((one) => equalBytes(one.note, note))) return;
+    if (notes.some((one) => equalBytes(one.note, note))) return false;
     const thread: Thread = {
       patient: grant.patient,
       isIssuer: equalBytes(reader, grant.issuer),
@@ -63,6 +63,7 @@ export class AdviceShelf {
       [THREADS, key, encode({ ...thread })],
       [BOXES, concatBytes(key, note), box],
     ]);
+    return true;
   }
 
   threads(reader: Uint8Array): AdviceThread[] {

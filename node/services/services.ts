@@ -194,7 +194,9 @@ export interface IdentityAnswers {
 export type ServiceEvent =
   | { kind: 'block'; block: BlockEvent }
   | { kind: 'status'; status: NodeStatus }
-  | { kind: 'peer'; node: Uint8Array; state: 'up' | 'down' };
+  | { kind: 'peer'; node: Uint8Array; state: 'up' | 'down' }
+  /** A note under a grant has come for somebody of this institution: no block says so. */
+  | { kind: 'advice'; reader: Uint8Array };
 
 /** Every code a service can refuse with; each has its text in node/services/error-texts.ts. */
 export const SERVICE_ERROR_CODES = [

@@ -157,7 +157,7 @@ describe('what people type into a browser', () => {
     await button(page, 'Sign and add');
     await page.getByText(say('doctor.note.done')).waitFor();
     await go(page, `/doctor/patients/${patient}/search`);
-    await page.getByLabel(say('doctor.search.words')).fill(typed.word('note'));
+    await page.getByLabel(say('record.search.words')).fill(typed.word('note'));
     await button(page, 'Search');
     await page.getByRole('link', { name: typed.word('heading') }).click();
     await page.getByText(`${typed.word('note')} in the evening.`).waitFor();

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { emptyProfile } from '#node/client';
+import { emptyProfile, isLedgerRefusal } from '#node/client';
 import type { PhrClient, UploadRecord } from '#node/client';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#node/records';
 import { readings } from '../unit/client/clinic.ts';
@@ -148,7 +148,7 @@ describe('a doctor in charge', () => {
     await go(page, `/doctor/patients/${patient}/search`);
     // Whose record it is stands there before anything is looked for.
     await page.getByText('KELLER, Maria').waitFor();
-    await page.getByLabel(say('doctor.search.words')).fill('potassium');
+    await page.getByLabel(say('record.search.words')).fill('potassium');
     await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
     await page.getByRole('heading', { name: '1 record with “potassium”' }).waitFor();
     expect(await page.locator('.proof-line').textContent()).toMatch(
@@ -157,7 +157,7 @@ describe('a doctor in charge', () => {
 
     // The nodes find both by their bucket; what is opened and not in the range is not shown.
     const ask = async (words: string): Promise<void> => {
-      await page.getByLabel(say('doctor.search.words')).fill(words);
+      await page.getByLabel(say('record.search.words')).fill(words);
       await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
     };
     await ask('8310-5=37.94..37.98');
@@ -172,7 +172,7 @@ describe('a doctor in charge', () => {
     await page.getByRole('button', { name: say('doctor.note.action') }).click();
     await page.getByText(say('doctor.note.done')).waitFor();
     await go(page, `/doctor/patients/${patient}/search`);
-    await page.getByLabel(say('doctor.search.words')).fill('palpitations');
+    await page.getByLabel(say('record.search.words')).fill('palpitations');
     await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
     await page.getByRole('link', { name: 'Telephone call' }).click();
     await page.getByText('Palpitations in the evening.').waitFor();
@@ -235,17 +235,18 @@ describe('a doctor in charge', () => {
     await bob.waitForFunction(() => document.title.startsWith('(1) '));
     await bob.getByRole('link', { name: 'KELLER, Maria' }).click();
     await bob.getByText('Please watch the potassium.').waitFor();
+    // One press has opened it.
+    await bob.getByRole('tabpanel').getByText('6.1 mmol/L').waitFor();
+    await bob.getByText('1 record was opened').waitFor();
+    expect(await objections(bob)).toEqual([]);
+    await bob.getByRole('tab', { name: say('doctor.granted.reply') }).click();
     await bob.getByLabel('Your answer to Alice Brunner').focus();
     await bob.keyboard.type('Stop the spironolactone.');
     await bob.keyboard.press('Tab');
     await bob.keyboard.press('Enter');
     await bob.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await bob.waitForFunction(() => !document.title.startsWith('('));
-    await bob.getByRole('button', { name: say('doctor.granted.search') }).click();
-    await bob.getByRole('heading', { name: '1 record found' }).waitFor();
-    await bob.getByRole('button', { name: 'Open it' }).click();
-    await bob.getByText('1 record was opened').waitFor();
-    expect(await bob.getByText('6.1 mmol/L').first().isVisible()).toBe(true);
+    await bob.getByRole('tab', { name: say('clinical.holds') }).click();
     await bob.getByText(say('doctor.opened.details')).click();
     const saving = bob.waitForEvent('download');
     await bob.getByRole('button', { name: say('doctor.opened.receipt') }).click();
@@ -258,7 +259,7 @@ describe('a doctor in charge', () => {
     expect(await sheet.innerText()).toMatch(/Alice Brunner.*north.*read by.*Okoye/s);
     expect(await bob.getByText('6.1 mmol/L').first().isVisible()).toBe(true);
     expect(await bob.getByText(/^Block \d+$/).isVisible()).toBe(true);
-    expect(await bob.getByRole('heading', { name: '1 record found' }).isVisible()).toBe(false);
+    expect(await bob.getByText(say('doctor.opened.details')).isVisible()).toBe(false);
     await bob.emulateMedia({ media: 'screen' });
 
     const { page: stranger, context } = await world.window();
@@ -296,9 +297,14 @@ describe('a doctor in charge', () => {
       .getByRole('button', { name: say('sharing.revoke'), exact: true })
       .click();
     await alice.getByText(/^taken back$/).waitFor();
-    await bob.getByRole('button', { name: 'Open it' }).click();
-    await bob.locator('.failure').waitFor();
-    expect(await bob.locator('.failure').innerText()).toContain('grant-revoked');
+    await bob.getByText(say('doctor.granted.over')).first().waitFor();
+    await bob.getByText('6.1 mmol/L').waitFor({ state: 'detached' });
+    // It is not only the page that refuses.
+    const { sharing } = await world.client('bob', 'east');
+    const [grant] = await sharing.received();
+    await expect(sharing.search({ grant: grant!.id, keywords: '*' })).rejects.toSatisfy((error) =>
+      isLedgerRefusal(error, 'grant-revoked'),
+    );
     await bob.context().close();
     await alice.context().close();
   });

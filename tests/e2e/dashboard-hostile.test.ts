@@ -131,8 +131,8 @@ describe('a hostile text', () => {
     const doctorsOwn = pathsOf('doctor', { patient: all.id('maria'), id: all.records[0]!, code: '8867-4' });
     expect(await visitAll(alice, doctorsOwn)).toEqual([]);
     await go(alice.page, `/doctor/patients/${all.id('maria')}/search`);
-    await alice.page.getByLabel(say('doctor.search.words')).fill(payload('typed word'));
-    await alice.page.getByRole('button', { name: say('record.list.search.action'), exact: true }).click();
+    await alice.page.getByLabel(say('record.search.words')).fill(payload('typed word'));
+    await alice.page.getByRole('button', { name: say('record.search.action'), exact: true }).click();
     await alice.page.locator('.proof-line').waitFor();
     expect(await alice.faults()).toEqual([]);
     await alice.page.context().close();
@@ -140,8 +140,9 @@ describe('a hostile text', () => {
     const [grant] = await all.client('bob').sharing.received();
     const shared = `/doctor/shared/${Buffer.from(grant!.id).toString('hex')}`;
     expect(await visitAll(bob, [...pathsOf('doctor', {}), shared])).toEqual([]);
-    await bob.page.getByRole('button', { name: say('doctor.granted.search') }).click();
-    await bob.page.getByRole('button', { name: /^Open (it|\d+ records)$/ }).click();
+    await bob.page.getByRole('tab', { name: say('record.timeline') }).click();
+    await bob.page.getByRole('region', { name: say('record.list.list') }).waitFor();
+    await bob.page.locator('main .loading').first().waitFor({ state: 'detached' });
     await bob.page.getByText(/records? (was|were) opened/).waitFor();
     expect(await bob.faults()).toEqual([]);
     await bob.page.context().close();

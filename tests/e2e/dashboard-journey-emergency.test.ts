@@ -4,6 +4,7 @@ import type { PhrClient } from '#node/client';
 import { objections } from './dashboard-world.ts';
 import { idOf, MovedTime } from './journey-clock.ts';
 import { arrive, enter, PASSPHRASE, press } from './journey-steps.ts';
+import { activate, tick, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** Night: a patient of north lies unconscious at east, and the node of west is dead. */
@@ -46,10 +47,7 @@ describe('an emergency at night, with one node dead', () => {
     await arrive(bob, `/doctor/patients/${idOf(maria)}`);
     await bob.getByText(say('error.no-access.message')).waitFor();
     expect(await objections(bob)).toEqual([]);
-    await bob
-      .getByRole('main')
-      .getByRole('link', { name: say('patient.emergency.title') })
-      .click();
+    await activate(bob.getByRole('main').getByRole('link', { name: say('patient.emergency.title') }));
     expect(await bob.getByLabel(say('doctor.request.patient')).inputValue()).toBe(idOf(maria));
   });
 
@@ -57,18 +55,18 @@ describe('an emergency at night, with one node dead', () => {
     const page = of(bob);
     await press(page, say('design.continue'));
     await page.locator('.error-summary').getByText(say('doctor.emergency.reason.missing')).waitFor();
-    await page.getByLabel(say('doctor.emergency.name')).fill('Maria Keller');
-    await page.getByLabel(say('clinical.purpose.BTG')).check();
-    await page.getByLabel(say('doctor.emergency.text')).fill(REASON);
+    await type(page.getByLabel(say('doctor.emergency.name')), 'Maria Keller');
+    await tick(page.getByLabel(say('clinical.purpose.BTG')));
+    await type(page.getByLabel(say('doctor.emergency.text')), REASON);
     await press(page, say('design.continue'));
-    await page.getByLabel(say('account.confirm.passphrase')).fill(`${PASSPHRASE}!`);
+    await type(page.getByLabel(say('account.confirm.passphrase')), `${PASSPHRASE}!`);
     await press(page, say('account.mail.confirm'));
     await page
       .getByText(/No account opens with this here|does not open/)
       .first()
       .waitFor();
     expect(await maria.emergencies.of(maria.keys.id)).toEqual([]);
-    await page.getByLabel(say('account.confirm.passphrase')).fill(PASSPHRASE);
+    await type(page.getByLabel(say('account.confirm.passphrase')), PASSPHRASE);
     await press(page, say('account.mail.confirm'));
     await page.getByText(say('doctor.request.done')).waitFor();
     await page.getByText(say('sharing.emergency.phase.waiting')).waitFor();
@@ -80,7 +78,7 @@ describe('an emergency at night, with one node dead', () => {
     const name = await time.administrator('east', 0);
     vouching = await time.window('east');
     await enter(vouching, name, 'administrator');
-    await vouching.getByRole('link', { name: say('administrator.home.countersign') }).click();
+    await activate(vouching.getByRole('link', { name: say('administrator.home.countersign') }));
     await vouching.getByText('Bob Whitfield').first().waitFor();
     // Who vouches and who judges read why, before they do.
     await vouching.getByText(REASON, { exact: true }).waitFor();
@@ -98,7 +96,7 @@ describe('an emergency at night, with one node dead', () => {
     expect(await page.getByText(say('doctor.opened.refusals')).first().locator('..').innerText()).toContain(
       'west',
     );
-    await page.getByText(say('doctor.opened.details')).click();
+    await activate(page.getByText(say('doctor.opened.details')));
     expect(await page.getByRole('button', { name: say('doctor.opened.receipt') }).count()).toBeGreaterThan(0);
   });
 
@@ -122,9 +120,9 @@ describe('an emergency at night, with one node dead', () => {
     await page.clock.fastForward('04:01:00');
     const lock = page.getByRole('dialog', { name: say('shell.locked.title') });
     await lock.waitFor();
-    await lock.getByLabel(say('public.sign-in.name')).fill('bob');
-    await lock.getByLabel(say('public.sign-in.passphrase')).fill(PASSPHRASE);
-    await lock.getByRole('button', { name: say('shell.locked.action') }).click();
+    await type(lock.getByLabel(say('public.sign-in.name')), 'bob');
+    await type(lock.getByLabel(say('public.sign-in.passphrase')), PASSPHRASE);
+    await activate(lock.getByRole('button', { name: say('shell.locked.action') }));
     await lock.waitFor({ state: 'detached' });
     await page.getByText('Emergency access is running').waitFor({ state: 'detached' });
     await page.getByText(say('sharing.emergency.phase.over'), { exact: true }).waitFor();
@@ -135,7 +133,7 @@ describe('an emergency at night, with one node dead', () => {
     const name = await time.administrator('north', 0);
     const page = await time.window('north');
     await enter(page, name, 'administrator');
-    await page.getByRole('link', { name: say('administrator.home.review') }).click();
+    await activate(page.getByRole('link', { name: say('administrator.home.review') }));
     await page.getByText(REASON).waitFor();
     await press(page, say('administrator.emergency.justified'));
     await press(page.getByRole('dialog'), 'Justified');

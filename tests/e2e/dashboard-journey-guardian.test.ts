@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { objections } from './dashboard-world.ts';
 import { idOf, MovedTime } from './journey-clock.ts';
 import { arrive, enter, press } from './journey-steps.ts';
+import { activate, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** Two administrators name a guardian; she opens the record in her care, and lays the office down. */
@@ -24,8 +25,8 @@ async function addReading(): Promise<void> {
   const page = await time.window('north');
   await enter(page, 'pia', 'patient');
   await arrive(page, '/patient/add');
-  await page.getByLabel(say('patient.reading.systolic')).fill('128');
-  await page.getByLabel(say('patient.reading.diastolic')).fill('82');
+  await type(page.getByLabel(say('patient.reading.systolic')), '128');
+  await type(page.getByLabel(say('patient.reading.diastolic')), '82');
   await press(page, say('patient.reading.add'));
   await page.getByText(say('patient.reading.added')).waitFor();
   await page.context().close();
@@ -84,7 +85,7 @@ describe('a guardian', () => {
     await page.getByText(AGREED).waitFor();
     await arrive(hers, '/patient');
     await arrive(hers, '/patient/guardians');
-    await wards.getByRole('link', { name: say('patient.home.records') }).click();
+    await activate(wards.getByRole('link', { name: say('patient.home.records') }));
     await hers
       .getByRole('link', { name: /blood pressure/i })
       .first()

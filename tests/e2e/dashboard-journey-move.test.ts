@@ -4,6 +4,7 @@ import { objections } from './dashboard-world.ts';
 import { NODE_NAMES } from './four-nodes.ts';
 import { idOf, MovedTime } from './journey-clock.ts';
 import { arrive, enter, press } from './journey-steps.ts';
+import { activate, tick, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** A patient moves to another institution; the three days in which her home can stop it pass in a moment. */
@@ -27,13 +28,13 @@ async function ask(page: Page): Promise<void> {
   await press(page, say('ties.moving.begin'));
   await press(page, say('design.continue'));
   await page.getByRole('link', { name: say('ties.moving.choose.missing') }).waitFor();
-  await page.getByLabel('south', { exact: true }).check();
+  await tick(page.getByLabel('south', { exact: true }));
   await press(page, say('design.continue'));
   // What her present home knows of her is not typed again.
   await expect.poll(() => page.getByLabel(say('public.register.family')).inputValue()).toBe('Keller');
   await press(page, say('design.continue'));
-  await page.getByLabel(say('public.register.birth-date'), { exact: true }).fill('1971-03-09');
-  await page.getByLabel(say('public.register.sex.female')).check();
+  await type(page.getByLabel(say('public.register.birth-date'), { exact: true }), '1971-03-09');
+  await tick(page.getByLabel(say('public.register.sex.female')));
   await press(page, say('design.continue'));
   await press(page, say('design.continue'));
   await page.getByText('Only you and the administrators of').waitFor();
@@ -47,7 +48,7 @@ describe('a patient who moves', () => {
     const page = await time.window('north');
     await enter(page, 'pia', 'patient');
     await arrive(page, '/account');
-    await page.getByRole('link', { name: say('account.institution.title') }).click();
+    await activate(page.getByRole('link', { name: say('account.institution.title') }));
     await page.locator('.summary').getByText('north').waitFor();
     await ask(page);
     expect(await objections(page)).toEqual([]);
@@ -66,7 +67,7 @@ describe('a patient who moves', () => {
     const coming = page.getByRole('region', { name: say('administrator.moves.coming') });
     await coming.getByRole('cell', { name: 'north' }).waitFor();
     expect(await objections(page)).toEqual([]);
-    await coming.getByRole('link', { name: 'KELLER, Pia' }).click();
+    await activate(coming.getByRole('link', { name: 'KELLER, Pia' }));
     await page.getByText(say('administrator.move.early')).waitFor();
     expect(await page.getByRole('button', { name: say('administrator.move.submit') }).count()).toBe(0);
     expect(await objections(page)).toEqual([]);
@@ -90,9 +91,9 @@ describe('a patient who moves', () => {
     expect(await receive.isDisabled()).toBe(true);
     await press(page, say('administrator.move.look'));
     await page.getByText(say('administrator.move.clear')).waitFor();
-    await receive.click();
+    await activate(receive);
     await page.getByText(AGREED).waitFor();
-    await page.getByRole('link', { name: say('administrator.move.done.person') }).click();
+    await activate(page.getByRole('link', { name: say('administrator.move.done.person') }));
     await page.getByRole('link', { name: say('administrator.assign.title') }).waitFor();
     await page.context().close();
 

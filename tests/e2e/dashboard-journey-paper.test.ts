@@ -11,6 +11,7 @@ import {
   openWindow,
   press,
 } from './journey-steps.ts';
+import { activate, tick, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** The paper, in five windows at two institutions: nobody uses anything but a browser. */
@@ -35,11 +36,11 @@ describe('from registration to the end of a delegation', () => {
     const applied = await applyAsPatient(maria, { account: 'maria', family: 'Keller', given: 'Maria' });
     mariaId = applied.id;
     first = await administratorAt(world, 'north', 0);
-    await first.getByRole('link', { name: /Applications to decide/ }).click();
-    await first.getByRole('link', { name: 'KELLER, Maria' }).click();
+    await activate(first.getByRole('link', { name: /Applications to decide/ }));
+    await activate(first.getByRole('link', { name: 'KELLER, Maria' }));
     await first.getByText('09-Mar-1971').first().waitFor();
     await approve(first, mariaId);
-    await first.getByRole('link', { name: say('administrator.slip.make') }).click();
+    await activate(first.getByRole('link', { name: say('administrator.slip.make') }));
     const slip = first.getByRole('region', { name: say('administrator.slip.make') });
     await slip.waitFor();
     expect(await slip.innerText()).toContain(mariaId);
@@ -70,38 +71,37 @@ describe('from registration to the end of a delegation', () => {
   it('the doctor who is assigned reads nothing before the patient has accepted her', async () => {
     const administrator = of(first);
     await arrive(administrator, `/administrator/people/${mariaId}/assign`);
-    await administrator.getByLabel('Alice Berg').check();
-    await administrator.getByRole('button', { name: /^Propose/ }).click();
+    await tick(administrator.getByLabel('Alice Berg'));
+    await activate(administrator.getByRole('button', { name: /^Propose/ }));
     await administrator.getByText(/Agreed by the institutions/).waitFor();
     await arrive(of(alice), `/doctor/patients/${mariaId}`);
     await of(alice).locator('.failure').waitFor();
     expect(await of(alice).locator('main').innerText()).not.toContain('Keller');
 
     await arrive(of(maria), '/patient/doctors');
-    await of(maria).getByRole('button', { name: 'Accept: Alice Berg' }).click();
-    await of(maria)
-      .getByRole('dialog')
-      .getByRole('button', { name: say('patient.doctors.accept') })
-      .click();
+    await activate(of(maria).getByRole('button', { name: 'Accept: Alice Berg' }));
+    await activate(
+      of(maria)
+        .getByRole('dialog')
+        .getByRole('button', { name: say('patient.doctors.accept') }),
+    );
     await of(maria).getByText(say('design.commit.agreed')).waitFor();
   });
 
-  it('the patient adds readings, and her doctor finds them by word, with the proof in plain words', async () => {
+  it('the patient adds readings, and her doctor finds them by a word begun, with the proof in plain words', async () => {
     await arrive(of(maria), '/patient/add');
-    await of(maria).getByLabel(say('patient.reading.systolic')).fill('148');
-    await of(maria).getByLabel(say('patient.reading.diastolic')).fill('96');
+    await type(of(maria).getByLabel(say('patient.reading.systolic')), '148');
+    await type(of(maria).getByLabel(say('patient.reading.diastolic')), '96');
     await press(of(maria), 'Add the reading');
     await of(maria).getByText(say('patient.reading.added')).waitFor();
 
     // She stands on the page that was refused before: it is asked for anew when she comes to it again.
     await arrive(of(alice), '/doctor/patients');
     await arrive(of(alice), `/doctor/patients/${mariaId}`);
-    await of(alice)
-      .getByRole('link', { name: say('record.list.search.action'), exact: true })
-      .click();
-    await of(alice).getByLabel(say('doctor.search.words')).fill('blood pressure');
+    await activate(of(alice).getByRole('link', { name: say('record.search.action'), exact: true }));
+    await type(of(alice).getByLabel(say('record.search.words')), 'blood press');
     await press(of(alice), 'Search');
-    await of(alice).getByRole('heading', { name: '1 record with “blood pressure”' }).waitFor();
+    await of(alice).getByRole('heading', { name: '1 record with a word like “blood press”' }).waitFor();
     expect(await of(alice).locator('.proof-line').textContent()).toMatch(
       /Proven against block \d+, signed by [34] of 4/,
     );
@@ -110,22 +110,22 @@ describe('from registration to the end of a delegation', () => {
   it('a doctor of another institution asks, and the one in charge approves through the wizard', async () => {
     const asking = of(bob);
     await arrive(asking, '/doctor/requests/new');
-    await asking.getByLabel(say('doctor.request.patient')).fill(mariaId);
-    await asking.getByLabel('Alice Berg (north), in charge of the patient').check();
-    await asking.getByLabel(say('doctor.request.message')).fill('Second opinion on the blood pressure.');
+    await type(asking.getByLabel(say('doctor.request.patient')), mariaId);
+    await tick(asking.getByLabel('Alice Berg (north), in charge of the patient'));
+    await type(asking.getByLabel(say('doctor.request.message')), 'Second opinion on the blood pressure.');
     await press(asking, say('doctor.request.action'));
     await asking.getByText(say('doctor.request.done')).waitFor();
 
     const asked = of(alice);
     await arrive(asked, '/doctor/requests');
     await asked.getByText('Second opinion on the blood pressure.').waitFor();
-    await asked.getByRole('link', { name: say('sharing.request.approve') }).click();
+    await activate(asked.getByRole('link', { name: say('sharing.request.approve') }));
     // Of whom and to whom stand there already; what is shared does not.
     await press(asked, say('design.continue'));
     await press(asked, say('design.continue'));
     await press(asked, say('design.continue'));
     await asked.locator('.error-summary').waitFor();
-    await asked.getByLabel(say('clinical.vitals')).check();
+    await tick(asked.getByLabel(say('clinical.vitals')));
     await press(asked, say('design.continue'));
     await press(asked, say('design.continue'));
     const answers = await asked.locator('dl.summary').innerText();
@@ -135,55 +135,55 @@ describe('from registration to the end of a delegation', () => {
     await asked.getByText(say('doctor.delegate.done')).waitFor();
   });
 
-  it('the other institution opens it by re-encryption, and holds a receipt', async () => {
+  it('the other institution opens it in one step, by re-encryption, and holds a receipt', async () => {
     const reading = of(bob);
     await arrive(reading, '/doctor/requests');
-    await reading.getByRole('link', { name: say('doctor.requests.open') }).click();
-    await press(reading, say('doctor.granted.search'));
-    await reading.getByRole('heading', { name: '1 record found' }).waitFor();
-    await press(reading, 'Open it');
+    await activate(reading.getByRole('link', { name: say('doctor.requests.open') }));
     await reading.getByText('1 record was opened').waitFor();
     await reading
       .getByText(/148.*96/)
       .first()
       .waitFor();
-    await reading.getByText(say('doctor.opened.details')).click();
+    await activate(reading.getByText(say('doctor.opened.details')));
     expect(await reading.getByRole('button', { name: say('doctor.opened.receipt') }).count()).toBe(1);
   });
 
   it('the patient sees who has seen it, with block and signers', async () => {
     await arrive(of(maria), '/patient/accesses');
-    await of(maria).getByLabel(say('patient.accesses.seen')).check();
+    await tick(of(maria).getByLabel(say('patient.accesses.seen')));
     const line = of(maria).getByRole('link', {
       name: 'Bob Whitfield opened 1 of your shared records',
     });
     await line.waitFor();
-    await line.click();
+    await activate(line);
     await of(maria)
       .getByRole('heading', { level: 1, name: say('patient.line.title') })
       .waitFor();
-    await of(maria).getByText(say('patient.line.proof')).click();
+    await activate(of(maria).getByText(say('patient.line.proof')));
     expect(await of(maria).locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);
   });
 
-  it('after the patient has taken it back, the next opening is refused in words that say why', async () => {
+  it('after the patient has taken it back, nothing opens any more, in words that say why', async () => {
     await arrive(of(maria), '/patient/sharing');
-    await of(maria).getByRole('button', { name: 'Take back: Bob Whitfield' }).click();
-    await of(maria)
-      .getByRole('dialog')
-      .getByRole('button', { name: say('sharing.revoke') })
-      .click();
+    await activate(of(maria).getByRole('button', { name: 'Take back: Bob Whitfield' }));
+    await activate(
+      of(maria)
+        .getByRole('dialog')
+        .getByRole('button', { name: say('sharing.revoke') }),
+    );
     await of(maria)
       .getByText(/^Taken back$/)
       .first()
       .waitFor();
 
-    // His page still stands as it was: the ledger refuses, not the page.
-    await press(of(bob), 'Open it');
-    const failure = of(bob).locator('.failure');
-    // The words for refusals come with the first refusal.
-    await failure.getByText('This share was taken back').waitFor();
-    expect(await failure.innerText()).toContain('grant-revoked');
+    // His page, which stood open, says so by itself, and what he had opened is gone from it.
+    await of(bob).getByText(say('doctor.granted.over')).first().waitFor();
+    await of(bob)
+      .getByText(/148.*96/)
+      .waitFor({ state: 'detached' });
+    await arrive(of(bob), `${new URL(of(bob).url()).pathname}/series/8480-6`);
+    await of(bob).getByText(say('doctor.granted.over')).waitFor();
+    expect(await of(bob).locator('main').innerText()).not.toContain('148');
     await arrive(of(bob), '/doctor/shared');
     await of(bob)
       .getByText(/^taken back$/)

@@ -5,6 +5,7 @@ import type { PhrClient } from '#node/client';
 import { objections } from './dashboard-world.ts';
 import { MovedTime } from './journey-clock.ts';
 import { applyAsPatient, arrive, enter, enterOnceApproved, PASSPHRASE, press } from './journey-steps.ts';
+import { activate, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** A phone is lost, then the paper too. The seven days in which a recovery can be stopped pass in a moment. */
@@ -32,8 +33,8 @@ afterAll(async () => time?.close());
 async function askForNewKeys(): Promise<{ file: string; letters: string; code: string }> {
   // The office finds her by name: nobody types the number of her account.
   await arrive(of(first), '/administrator/people');
-  await of(first).getByRole('link', { name: 'KELLER, Maria' }).click();
-  await of(first).getByText(say('administrator.lost.title')).click();
+  await activate(of(first).getByRole('link', { name: 'KELLER, Maria' }));
+  await activate(of(first).getByText(say('administrator.lost.title')));
   const link = await of(first).getByText('/recover/clinic#').innerText();
   const page = await time.window('north');
   await page.goto(link);
@@ -64,8 +65,8 @@ describe('a lost phone', () => {
     await time.nodes.administrators('north')[0].people.approve(fromHex(id));
     await enterOnceApproved(page, 'patient');
     await arrive(page, '/patient/add');
-    await page.getByLabel(say('patient.reading.systolic')).fill('128');
-    await page.getByLabel(say('patient.reading.diastolic')).fill('82');
+    await type(page.getByLabel(say('patient.reading.systolic')), '128');
+    await type(page.getByLabel(say('patient.reading.diastolic')), '82');
     await press(page, say('patient.reading.add'));
     await page.getByText(say('patient.reading.added')).waitFor();
     // A doctor in charge has her keys too.
@@ -78,15 +79,16 @@ describe('a lost phone', () => {
       .first()
       .waitFor();
     await arrive(page, '/account/recovery');
-    await page
-      .getByLabel(say('account.recovery.code'))
-      .fill(code.replace(/.$/, (last) => (last === '0' ? '1' : '0')));
+    await type(
+      page.getByLabel(say('account.recovery.code')),
+      code.replace(/.$/, (last) => (last === '0' ? '1' : '0')),
+    );
     await press(page, say('account.recovery.practise.action'));
     await page
       .getByText(/does not open your account|This is not a recovery code/)
       .first()
       .waitFor();
-    await page.getByLabel(say('account.recovery.code')).fill(code);
+    await type(page.getByLabel(say('account.recovery.code')), code);
     await press(page, say('account.recovery.practise.action'));
     await page.getByText(say('account.recovery.good')).waitFor();
     // The phone is gone.
@@ -96,12 +98,12 @@ describe('a lost phone', () => {
   it('a new browser opens the record with the code alone, and takes a new passphrase', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
-    await page.getByLabel(say('public.sheet.title'), { exact: true }).fill(code.toLowerCase());
+    await type(page.getByLabel(say('public.sheet.title'), { exact: true }), code.toLowerCase());
     await press(page, say('public.recover.action'));
     await page.getByRole('heading', { level: 1, name: say('public.recover.inside') }).waitFor();
-    await page.getByLabel(say('public.sign-in.name')).fill('maria');
-    await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(NEW_PASSPHRASE);
-    await page.getByLabel(say('public.passphrase.again')).fill(NEW_PASSPHRASE);
+    await type(page.getByLabel(say('public.sign-in.name')), 'maria');
+    await type(page.getByLabel(say('public.sign-in.passphrase'), { exact: true }), NEW_PASSPHRASE);
+    await type(page.getByLabel(say('public.passphrase.again')), NEW_PASSPHRASE);
     await press(page, say('account.passphrase.title'));
     await page.getByText(say('account.passphrase.changed')).waitFor();
     await press(page, say('design.continue'));
@@ -148,18 +150,18 @@ describe('a lost phone', () => {
   it('her new code alone opens the account, the old one does not, and what stays sealed is said in words', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
-    await page.getByLabel(say('public.sheet.title'), { exact: true }).fill(code);
+    await type(page.getByLabel(say('public.sheet.title'), { exact: true }), code);
     await press(page, say('public.recover.action'));
     await page
       .getByText(/The code is right, but the account does not open with it|No account opens/)
       .first()
       .waitFor();
-    await page.getByLabel(say('public.sheet.title'), { exact: true }).fill(newCode);
+    await type(page.getByLabel(say('public.sheet.title'), { exact: true }), newCode);
     await press(page, say('public.recover.action'));
     await page.getByRole('heading', { level: 1, name: say('public.recover.inside') }).waitFor();
-    await page.getByLabel(say('public.sign-in.name')).fill('maria-new');
-    await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(PASSPHRASE);
-    await page.getByLabel(say('public.passphrase.again')).fill(PASSPHRASE);
+    await type(page.getByLabel(say('public.sign-in.name')), 'maria-new');
+    await type(page.getByLabel(say('public.sign-in.passphrase'), { exact: true }), PASSPHRASE);
+    await type(page.getByLabel(say('public.passphrase.again')), PASSPHRASE);
     await press(page, say('account.passphrase.title'));
     await page.getByText(say('account.passphrase.changed')).waitFor();
     await press(page, say('design.continue'));
@@ -169,7 +171,7 @@ describe('a lost phone', () => {
     await failure.getByText(say('error.record-invalid.keyring-shut.message')).waitFor();
     expect(await failure.innerText()).toContain('ask your doctor in charge');
     owner = page;
-    await page.getByRole('link', { name: say('patient.sealed.link') }).click();
+    await activate(page.getByRole('link', { name: say('patient.sealed.link') }));
     await page.getByText(say('sealed.what')).waitFor();
     // Who can open it is named; what would shut out her doctor is not offered.
     await page
@@ -179,7 +181,7 @@ describe('a lost phone', () => {
     expect(await page.getByRole('button', { name: say('sealed.anew') }).count()).toBe(0);
     expect(await objections(page)).toEqual([]);
     // A code that is well written and of other keys opens nothing.
-    await page.getByLabel(say('sealed.code.label'), { exact: true }).fill(newCode);
+    await type(page.getByLabel(say('sealed.code.label'), { exact: true }), newCode);
     await press(page, say('sealed.code.action'));
     await page.locator('main .failure').getByText(say('error.record-invalid.former-keys.message')).waitFor();
   });
@@ -187,7 +189,7 @@ describe('a lost phone', () => {
   it('her doctor seals the record to the new keys, and it is open again', async () => {
     const page = await time.window('north');
     await enter(page, 'alice', 'doctor');
-    await page.getByRole('link', { name: '1 patient has new keys and can not open their record' }).click();
+    await activate(page.getByRole('link', { name: '1 patient has new keys and can not open their record' }));
     await page.getByText('KELLER, Maria has new keys and can not open their record').waitFor();
     expect(await objections(page)).toEqual([]);
     await press(page, say('doctor.seal.action'));
@@ -195,15 +197,13 @@ describe('a lost phone', () => {
 
     await press(of(owner), 'Look whether it was done');
     await of(owner).getByText(say('sealed.open')).waitFor();
-    await of(owner)
-      .getByRole('link', { name: say('sealed.home') })
-      .click();
+    await activate(of(owner).getByRole('link', { name: say('sealed.home') }));
     await of(owner)
       .getByRole('link', { name: /Blood pressure\s*128\/82/ })
       .waitFor();
     await arrive(of(owner), '/patient/add');
-    await of(owner).getByLabel(say('patient.reading.systolic')).fill('131');
-    await of(owner).getByLabel(say('patient.reading.diastolic')).fill('84');
+    await type(of(owner).getByLabel(say('patient.reading.systolic')), '131');
+    await type(of(owner).getByLabel(say('patient.reading.diastolic')), '84');
     await press(of(owner), 'Add the reading');
     await of(owner).getByText(say('patient.reading.added')).waitFor();
     expect(time.complaints).toEqual([]);

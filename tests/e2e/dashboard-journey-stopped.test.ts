@@ -6,6 +6,7 @@ import type { PhrClient } from '#node/client';
 import { readings } from '../unit/client/clinic.ts';
 import { DashboardWorld, objections } from './dashboard-world.ts';
 import { arrive, enter, openWindow, PASSPHRASE, press } from './journey-steps.ts';
+import { activate, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** Two of four nodes die while a doctor writes; and a doctor is suspended while her tab is open. */
@@ -70,8 +71,8 @@ describe('a network that stops while a form is filled', () => {
     reading = await openWindow(world, 'north');
     await enter(reading, 'alice', 'doctor');
     await arrive(alice, `/doctor/patients/${patient}/note`);
-    await alice.getByLabel(say('doctor.note.name')).fill(TITLE);
-    await alice.getByLabel(say('doctor.note.text'), { exact: true }).fill(TEXT);
+    await type(alice.getByLabel(say('doctor.note.name')), TITLE);
+    await type(alice.getByLabel(say('doctor.note.text'), { exact: true }), TEXT);
     await world.kill('south', 'west');
     await alice.getByText('Network stopped: nothing is lost.').waitFor();
     expect(await alice.getByLabel(say('doctor.note.name')).inputValue()).toBe(TITLE);
@@ -89,8 +90,8 @@ describe('a network that stops while a form is filled', () => {
 
   it('lets a doctor in charge read on, and says that her line in the patient’s list is pending', async () => {
     await arrive(reading, `/doctor/patients/${patient}`);
-    await reading.getByRole('tab', { name: say('doctor.patient.timeline') }).click();
-    await reading.getByRole('link', { name: 'Spirometry' }).click();
+    await activate(reading.getByRole('tab', { name: say('record.timeline') }));
+    await activate(reading.getByRole('link', { name: 'Spirometry' }));
     await reading.getByText('Spirometry').first().waitFor();
     await reading.getByText(/^Pending: \d+ records? that you opened/).waitFor();
     expect(await objections(reading)).toEqual([]);
@@ -106,7 +107,7 @@ describe('a network that stops while a form is filled', () => {
     await expect.poll(openedIds).toContain(spirometry);
     await press(alice, say('doctor.note.action'));
     await alice.getByText(say('doctor.note.done')).waitFor();
-    await alice.getByRole('link', { name: say('doctor.note.open') }).click();
+    await activate(alice.getByRole('link', { name: say('doctor.note.open') }));
     await alice.getByText(TEXT).waitFor();
   });
 });
@@ -119,8 +120,8 @@ describe('a doctor who is suspended', () => {
     // The block that says so is the newest that this page has heard of, or one that came while it locked.
     expect(await alice.locator('.app').getAttribute('inert')).not.toBeNull();
     expect(height).toBeGreaterThan(0);
-    await lock.getByLabel(say('public.sign-in.name')).fill('alice');
-    await lock.getByLabel(say('public.sign-in.passphrase')).fill(PASSPHRASE);
+    await type(lock.getByLabel(say('public.sign-in.name')), 'alice');
+    await type(lock.getByLabel(say('public.sign-in.passphrase')), PASSPHRASE);
     await press(lock, say('shell.locked.action'));
     await lock.getByText(say('public.closed.suspended.title')).waitFor();
     await reading.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();

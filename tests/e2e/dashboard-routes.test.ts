@@ -238,9 +238,9 @@ describe('every route', () => {
     await reach(doctor, 'LINDQVIST, Ove');
     await doctor.keyboard.press('Enter');
     await doctor.locator('.patient-banner').waitFor();
-    await reach(doctor, say('record.list.search.action'));
+    await reach(doctor, say('record.search.action'));
     await doctor.keyboard.press('Enter');
-    await type(doctor, say('doctor.search.words'), 'hypertension');
+    await type(doctor, say('record.search.words'), 'hypertension');
     await doctor.keyboard.press('Enter');
     await doctor.getByRole('heading', { name: /records? with “hypertension”/ }).waitFor();
     await doctor.context().close();

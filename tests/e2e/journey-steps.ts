@@ -1,7 +1,10 @@
-import type { Locator, Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import type { DashboardWorld } from './dashboard-world.ts';
-import { go, signIn } from './dashboard-world.ts';
+import { go, openDoor } from './dashboard-world.ts';
+import { press, tick, type } from './keyboard.ts';
 import { say } from './words.ts';
+
+export { press };
 
 export const PASSPHRASE = 'nine lanterns by the river';
 
@@ -22,12 +25,12 @@ export async function arrive(page: Page, path: string): Promise<void> {
   await page.waitForFunction(() => document.querySelector('main .loading') === null);
 }
 
-export const press = (page: Page | Locator, name: string): Promise<void> =>
-  page.getByRole('button', { name, exact: true }).click();
-
 /** Sign-in by the form, up to the home of the role. */
 export async function enter(page: Page, name: string, role: string, passphrase = PASSPHRASE): Promise<void> {
-  await signIn(page, name, passphrase);
+  await openDoor(page);
+  await type(page.getByLabel(say('public.sign-in.name')), name);
+  await type(page.getByLabel(say('public.sign-in.passphrase')), passphrase);
+  await press(page, say('shell.sign-in'));
   await page.waitForURL((url) => url.pathname === `/${role}`);
 }
 
@@ -41,8 +44,8 @@ export interface Applicant {
 export async function applyAsPatient(page: Page, who: Applicant): Promise<{ id: string; code: string }> {
   await page.goto('/register/patient');
   await nameOf(page, who);
-  await page.getByLabel(say('public.register.birth-date'), { exact: true }).fill('1971-03-09');
-  await page.getByLabel(say('public.register.sex.female')).check();
+  await type(page.getByLabel(say('public.register.birth-date'), { exact: true }), '1971-03-09');
+  await tick(page.getByLabel(say('public.register.sex.female')));
   await press(page, say('design.continue'));
   await press(page, say('design.continue'));
   return finish(page, who);
@@ -50,31 +53,31 @@ export async function applyAsPatient(page: Page, who: Applicant): Promise<{ id: 
 
 export async function applyAsDoctor(page: Page, who: Applicant): Promise<{ id: string; code: string }> {
   await page.goto('/register/professional');
-  await page.getByLabel(say('shell.role.doctor')).check();
+  await tick(page.getByLabel(say('shell.role.doctor')));
   await press(page, say('design.continue'));
   await nameOf(page, who);
-  await page.getByLabel(say('public.register.speciality')).fill('Cardiology');
-  await page.getByLabel(say('public.register.licence')).fill(`LIC-${who.account}`);
+  await type(page.getByLabel(say('public.register.speciality')), 'Cardiology');
+  await type(page.getByLabel(say('public.register.licence')), `LIC-${who.account}`);
   await press(page, say('design.continue'));
   await press(page, say('design.continue'));
   return finish(page, who);
 }
 
 async function nameOf(page: Page, { family, given }: Applicant): Promise<void> {
-  await page.getByLabel(say('public.register.family')).fill(family);
-  await page.getByLabel(say('public.register.given')).fill(given);
+  await type(page.getByLabel(say('public.register.family')), family);
+  await type(page.getByLabel(say('public.register.given')), given);
   await press(page, say('design.continue'));
 }
 
 async function finish(page: Page, { account }: Applicant): Promise<{ id: string; code: string }> {
-  await page.getByLabel(say('public.sign-in.name')).fill(account);
-  await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(PASSPHRASE);
-  await page.getByLabel(say('public.passphrase.again')).fill(PASSPHRASE);
+  await type(page.getByLabel(say('public.sign-in.name')), account);
+  await type(page.getByLabel(say('public.sign-in.passphrase'), { exact: true }), PASSPHRASE);
+  await type(page.getByLabel(say('public.passphrase.again')), PASSPHRASE);
   await press(page, say('design.continue'));
   await press(page, say('public.register.action'));
   await page.getByRole('heading', { level: 1, name: say('public.registered.title') }).waitFor();
   const code = (await page.locator('#recovery-code span').allTextContents()).join('-');
-  await page.getByLabel('I have printed the code').check();
+  await tick(page.getByLabel('I have printed the code'));
   await press(page, say('design.continue'));
   await page.getByText(say('account.state.pending')).waitFor();
   const id = (await page.locator('.copy-code code').innerText()).trim();
@@ -95,7 +98,7 @@ export async function administratorAt(world: DashboardWorld, at: string, which: 
 /** One administrator gives her voice on the page of the application. */
 export async function approve(page: Page, id: string): Promise<void> {
   await arrive(page, `/administrator/approvals/${id}`);
-  await page.getByLabel(say('administrator.decide.approve'), { exact: true }).check();
+  await tick(page.getByLabel(say('administrator.decide.approve'), { exact: true }));
   await press(page, say('administrator.decide.submit'));
   await page.getByText(/Agreed by the institutions/).waitFor();
 }

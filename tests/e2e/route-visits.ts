@@ -15,6 +15,7 @@ export interface Found {
   access: string;
   request: string;
   grant: string;
+  sharedRecord: string;
   /** Of whom a guardian opens it. */
   wardRecord: string;
 }
@@ -77,6 +78,8 @@ export function visitsOf(world: ClinicWorld, found: Found): ReadonlyMap<string, 
     ['/doctor/patients/:patient/series/:code', { who: DOCTOR, path: `${ward}/series/8867-4` }],
     ...by(DELEGATE, '/doctor/shared'),
     ['/doctor/shared/:grant', { who: DELEGATE, path: found.grant }],
+    ['/doctor/shared/:grant/records/:id', { who: DELEGATE, path: found.sharedRecord }],
+    ['/doctor/shared/:grant/series/:code', { who: DELEGATE, path: `${found.grant}/series/8867-4` }],
     ...by(RESEARCHER, '/researcher', '/researcher/ask', '/researcher/requests', '/researcher/accesses'),
     ['/researcher/studies/:protocol', { who: RESEARCHER, path: '/researcher/studies/PHR-2026-014' }],
     ...by(ADMINISTRATOR, '/administrator', '/administrator/approvals', '/administrator/people'),
@@ -111,12 +114,14 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
     throw new Error('no window');
   const ward = await firstLink(guardian, '/patient/guardians', '/patient/wards/');
   const record = await firstLink(patient, '/patient/records', '/patient/records/');
+  const grant = await firstLink(delegate, '/doctor/shared', '/doctor/shared/');
   return {
     record: record.split('/').at(-1) ?? '',
     access: await firstLink(patient, '/patient/accesses', '/patient/accesses/'),
     request: await firstLink(asked, '/patient/requests', '/patient/requests/'),
     wardRecord: await firstLink(guardian, ward, `${ward}/records/`),
-    grant: await firstLink(delegate, '/doctor/shared', '/doctor/shared/'),
+    grant,
+    sharedRecord: await firstLink(delegate, grant, `${grant}/records/`),
   };
 }
 

@@ -1,5 +1,5 @@
 import { call } from '../worker/call.ts';
-import { blocks } from './network.ts';
+import { advised, blocks } from './network.ts';
 import { session } from './session.ts';
 import { news, NOTIFY, waiting } from './waiting.ts';
 
@@ -39,6 +39,7 @@ const soon = (): void => {
   timer = window.setTimeout(() => void count(), CALM_MS);
 };
 blocks.subscribe(soon);
+advised.subscribe(soon);
 document.addEventListener('visibilitychange', soon);
 session.subscribe(({ kind }) => {
   if (kind === 'signed-in') void count();

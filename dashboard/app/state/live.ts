@@ -12,12 +12,14 @@ const NAME = 'phr-live';
 export interface LiveListener {
   onStatus(status: NodeStatus): void;
   onBlock(block: BlockEvent): void;
+  /** Something has come for the person of which no block tells. */
+  onAdvice(): void;
   onConnection(state: 'connected' | 'lost'): void;
   /** The session that the stream was opened with is over. */
   onSessionEnded(isClosed: boolean): void;
 }
 
-type Said = { kind: 'status' | 'block' | 'session' | 'lost'; data: string };
+type Said = { kind: 'status' | 'block' | 'session' | 'advice' | 'lost'; data: string };
 
 /**
  * Follows the events of the node and comes back by itself. Of all tabs of a browser one has the stream and tells the others:
@@ -30,6 +32,7 @@ export function follow(url: string, listener: LiveListener): { reopen: () => voi
   const hear = ({ kind, data }: Said): void => {
     if (kind === 'session') listener.onSessionEnded(data.includes('closed'));
     else if (kind === 'block') listener.onBlock(JSON.parse(data) as BlockEvent);
+    else if (kind === 'advice') listener.onAdvice();
     else listener.onConnection(kind === 'lost' ? 'lost' : 'connected');
     if (kind === 'status') listener.onStatus(JSON.parse(data) as NodeStatus);
     window.clearTimeout(silence);
@@ -89,7 +92,7 @@ function openStream(url: string, say: (said: Said) => void): { reopen: () => voi
     source = new EventSource(url);
     timer = window.setTimeout(lose, SILENCE_MAX_MS);
     source.addEventListener('error', lose);
-    for (const kind of ['status', 'block', 'session'] as const)
+    for (const kind of ['status', 'block', 'session', 'advice'] as const)
       source.addEventListener(kind, ({ data }: MessageEvent<string>) => {
         window.clearTimeout(timer);
         timer = window.setTimeout(lose, SILENCE_MAX_MS);

@@ -11,6 +11,8 @@ export const blocks = signal<readonly BlockEvent[]>([]);
 export const connection = signal<'waiting' | 'connected' | 'lost'>('waiting');
 /** When the last word came, Unix milliseconds. */
 export const heardAtMs = signal(0);
+/** Counts up when a note under a share has come. */
+export const advised = signal(0);
 
 let stream: ReturnType<typeof follow> | undefined;
 
@@ -24,6 +26,7 @@ export function followNetwork(onSessionEnded: (isClosed: boolean) => void): void
   if (stream !== undefined) return;
   stream = follow('/api/v1/events', {
     onSessionEnded,
+    onAdvice: () => (advised.value += 1),
     onStatus: (next) => {
       heardAtMs.value = Date.now();
       status.value = next;

@@ -2,12 +2,15 @@ import { toHex } from '#crypto';
 import type { CallOptions, PhrClient } from '#node/client';
 import type { WorkerContext } from './context.ts';
 import type { Step } from './messages.ts';
+import type { ShareReader } from './record/share-reader.ts';
 
 /** The signed-in patient: her client, her id, and what every call to the network takes. */
 export interface Self {
   client: PhrClient;
   patient: Uint8Array;
   options: Pick<CallOptions, 'reports' | 'known'> & { signal: AbortSignal; onProgress: (step: Step) => void };
+  /** For who has no keys of the record: the share through which it is read. */
+  share?: ShareReader;
 }
 
 export function selfOf(context: WorkerContext): Self {

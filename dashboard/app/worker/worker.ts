@@ -14,7 +14,12 @@ const scope = globalThis as unknown as {
 };
 const running = new Map<number, AbortController>();
 /** What works with the keys for minutes: it ends before they are overwritten under it. */
-const LONG_WORK = new Set(['patient.add-document', 'patient.import', 'record.save-file']);
+const LONG_WORK = new Set([
+  'patient.add-document',
+  'patient.import',
+  'record.save-file',
+  'doctor.shared-opened',
+]);
 const working = new Set<AbortController>();
 const account = new AccountState(
   (session) => scope.postMessage({ kind: 'session', session }),

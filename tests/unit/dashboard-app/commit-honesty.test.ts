@@ -75,9 +75,8 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'doctor.request-emergency': ['pages/doctor/emergency.tsx', 'agreed'],
   'doctor.end-emergency': ['pages/doctor/emergency.tsx', 'agreed'],
   // An opening is a line of the ledger too.
-  'doctor.shared-open': ['pages/doctor/opened-share.tsx', 'agreed'],
-  'doctor.shared-holds': ['pages/doctor/opened-share.tsx', 'agreed'],
-  'doctor.open-emergency': ['pages/doctor/opened-share.tsx', 'agreed'],
+  'doctor.shared-opened': ['pages/record/receipts.tsx', 'agreed'],
+  'doctor.open-emergency': ['pages/record/receipts.tsx', 'agreed'],
   'researcher.ask': ['pages/researcher/ask.tsx', 'agreed'],
   'administrator.decide': ['pages/administrator/decide.tsx', 'agreed'],
   'administrator.assign': ['pages/administrator/assign.tsx', 'agreed'],
@@ -132,7 +131,7 @@ const setOff = new Set(
 );
 /** What only asks, opens, or wipes keys, though a button sets it off. */
 const READING =
-  /^(?:account\.(?:place|agreed|passkey-salt|prepare|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|draft\.(?:load|count)|record\.(?:list|save-file)|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|shared-search|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
+  /^(?:account\.(?:place|agreed|passkey-salt|prepare|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|draft\.(?:load|count)|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
 
 /** Words that speak of an agreement of the network. */
 const CLAIM = /agreed|block|\{height\}|كتلة|اتفقت/i;

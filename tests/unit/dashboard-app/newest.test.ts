@@ -100,19 +100,19 @@ describe('the list of a long life on a new device', () => {
     const { maria, alice, bob } = clinic;
     const patient = toHex(maria.keys.id);
     const { context, seen, isLong } = newDevice(alice, 'doctor');
-    const whole = doctorCalls['doctor.patient'](context, { patient });
+    const whole = recordCalls['record.holds'](context, { patient });
     await isLong.promise;
     expect(await recordCalls['record.newest'](context, { patient, count: COUNT })).toHaveLength(3);
     await until(async () => expect(await context.signedIn().client.records.pendingReports()).toBe(0));
     seen.resolve();
-    expect((await whole).id).toBe(patient);
+    expect((await whole).proof).not.toBeNull();
     const stranger = newDevice(bob, 'doctor').context;
     await expect(recordCalls['record.newest'](stranger, { patient, count: COUNT })).rejects.toMatchObject({
       code: 'no-access',
     });
   });
 
-  it('begins with what a delegate’s search finds in the newest part, and says that there is more', async () => {
+  it('begins with what a delegate’s search finds in the newest part, and is whole by itself', async () => {
     const { network, maria, bob } = clinic;
     const { grant } = await maria.sharing.grant({
       patient: maria.keys.id,
@@ -123,15 +123,15 @@ describe('the list of a long life on a new device', () => {
       purpose: 'TREAT',
     });
     const { context, seen, isLong } = newDevice(bob, 'doctor');
-    const input = { grant: toHex(grant), words: '', categories: [] };
-    const whole = doctorCalls['doctor.shared-search'](context, input);
+    const input = { patient: '', grant: toHex(grant), count: COUNT };
+    const whole = recordCalls['record.list'](context, input);
     await isLong.promise;
-    const first = await doctorCalls['doctor.shared-search'](context, { ...input, isFirstLook: true });
+    const first = await recordCalls['record.newest'](context, input);
     seen.resolve();
     const all = await whole;
-    expect([all.hits.length, all.isComplete]).toEqual([2 * UPLOADS + 3, true]);
-    expect([first.hits.length < all.hits.length, first.isComplete]).toEqual([true, false]);
-    expect(first.hits.slice(0, 3)).toEqual(all.hits.slice(0, 3));
+    expect([all.lines.length + all.left, all.isComplete]).toEqual([2 * UPLOADS + 3, true]);
+    expect(first).toHaveLength(3);
+    expect(all.lines).toEqual(expect.arrayContaining(first));
   });
 
   it('opens what a delegate may know of her allergies before the rest is read, and nothing twice', async () => {
@@ -146,12 +146,15 @@ describe('the list of a long life on a new device', () => {
       purpose: 'TREAT',
     });
     const { context, seen } = newDevice(bob, 'doctor');
-    const input = { grant: toHex(grant) };
-    const first = await doctorCalls['doctor.shared-holds'](context, { ...input, isFirstLook: true });
-    expect([first.count, first.isComplete, first.receipts.length]).toEqual([1, false, 1]);
+    const input = { patient: '', grant: toHex(grant), count: COUNT };
+    const opening = vi.spyOn(context.signedIn().client.sharing, 'openShared');
+    const opened = (): number[] => opening.mock.calls.map(([{ hits }]) => hits.length);
+    expect(await recordCalls['record.newest'](context, input)).toHaveLength(1);
+    expect(opened()).toEqual([1]);
     seen.resolve();
-    const whole = await doctorCalls['doctor.shared-holds'](context, input);
-    expect([whole.count, whole.isComplete, whole.receipts.length]).toEqual([2, true, 2]);
+    const holds = () => recordCalls['record.holds'](context, input);
+    const [{ banner }] = await Promise.all([holds(), holds()]);
+    expect([banner.allergies.length, opened()]).toEqual([2, [1, 1]]);
   });
 
   it('is not read for her name, once her client has written under its own who she is', async () => {

@@ -131,7 +131,9 @@ describe('an emergency summary', () => {
   it('is written anew when the doctor looks at what somebody wrote with another program', async () => {
     await write(clinic.maria, allergy('Latex', { recordedDate: '2026-12-01' }));
     expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
-    await doctorCalls['doctor.patient'](contextOf(clinic.alice), { patient: toHex(clinic.maria.keys.id) });
+    await recordCalls['record.holds'](contextOf(clinic.alice, 'doctor'), {
+      patient: toHex(clinic.maria.keys.id),
+    });
     await until(async () => expect(linesIn((await summary()).sections)['allergies']).toHaveLength(2));
   });
 
@@ -181,10 +183,9 @@ describe('an emergency summary', () => {
 
 describe('what the doctor in charge sees above the record', () => {
   it('is the allergy of 1961, although an old record says that there is none, and the newest at once', async () => {
-    const alice = contextOf(clinic.alice);
+    const alice = contextOf(clinic.alice, 'doctor');
     const patient = toHex(clinic.maria.keys.id);
-    const seen = async () =>
-      allergiesIn((await doctorCalls['doctor.patient'](alice, { patient })).holds.banner);
+    const seen = async () => allergiesIn((await recordCalls['record.holds'](alice, { patient })).banner);
     expect(await seen()).toMatch(/^Allergies: .*Amoxicillin/);
     await write(clinic.maria, allergy('Peanut', { criticality: 'high', recordedDate: '2026-12-02' }));
     expect(await seen()).toMatch(/^Allergies: Peanut \(high risk\).*Amoxicillin/);
@@ -271,15 +272,35 @@ describe('a share that is too large for one grant', () => {
         { id: grant, state: 'running', message: 'Please call her.', person, categories },
       ]);
       expect(await clinic.bob.sharing.received()).toHaveLength(3);
-      const { sections, banner } = await doctorCalls['doctor.shared-holds'](bob, { grant });
+      const shared = { patient: '', grant };
+      const { sections, banner } = await recordCalls['record.holds'](bob, shared);
       expect(banner.name).toBe('KELLER, Maria');
       expect(linesIn(sections)['allergies']?.join()).toContain('Latex');
       expect(linesIn(sections)['conditions']?.join()).toContain('Type 1 diabetes');
+      expect(banner.gap).toBe('unshared');
+      // The same reader as her own: a list, a search and a record's page, and nothing that is not shared.
+      const list = async (...keywords: string[]) =>
+        (await recordCalls['record.list'](bob, { ...shared, keywords, count: 60 })).lines;
+      const [latex] = await list('late');
+      const page = { ...shared, record: latex!.id };
+      expect((await recordCalls['record.open'](bob, page)).json).toContain('Latex');
+      expect(await list('warfarin')).toEqual([]);
+      const [warfarin] = (
+        await recordCalls['record.list'](maria, { patient: '', keywords: ['warfarin'], count: 1 })
+      ).lines;
+      await expect(recordCalls['record.open'](bob, { ...page, record: warfarin!.id })).rejects.toMatchObject({
+        code: 'not-found',
+      });
+      await expect(entryCalls['entry.strike'](bob, { ...page, patient })).rejects.toMatchObject({
+        code: 'no-access',
+      });
       expect(await patientCalls['patient.grants'](maria, undefined)).toMatchObject([
         { id: grant, months: expect.anything() },
       ]);
       await patientCalls['patient.revoke'](maria, { grant });
       expect(await shares()).toMatchObject([{ id: grant, state: 'revoked' }]);
+      // Not even what he had opened.
+      await expect(recordCalls['record.open'](bob, page)).rejects.toMatchObject({ code: 'no-access' });
       expect((await clinic.bob.sharing.received()).every(({ revokedHeight }) => revokedHeight !== null)).toBe(
         true,
       );
@@ -290,6 +311,51 @@ describe('a share that is too large for one grant', () => {
 });
 
 describe('a search for a word', () => {
+  it('finds by a part of it, despite a slip, by a flag and by a day; and opens no more where it stands as typed', async () => {
+    const { network } = clinic;
+    const patient = await admit(network, 'rosa', 'patient');
+    const result = (text: string, day: string, flag: string) => ({
+      resourceType: 'Observation',
+      status: 'final',
+      category: [{ coding: [{ code: 'laboratory' }] }],
+      code: { text },
+      effectiveDateTime: `${day}T23:30:00-05:00`,
+      valueQuantity: { value: 5, unit: 'mmol/L' },
+      interpretation: [{ coding: [{ code: flag }] }],
+    });
+    const results = [
+      result('Creatinine in serum', '2026-11-12', 'N'),
+      result('Potassium in serum', '2026-11-13', 'H'),
+      result('Sodium in urine', '2019-03-01', 'L'),
+    ];
+    await patient.records.upload({ patient: patient.keys.id, records: results.map(prepared) });
+    const rosa = contextOf(patient);
+    const found = async (typed: string) => {
+      const input = { patient: '', keywords: [typed], count: 10 };
+      const { lines, similar } = await recordCalls['record.list'](rosa, input);
+      return [
+        lines.map(({ read }) => phraseText(read!.head, ENGLISH).split(' ')[0]).join(),
+        similar?.words.join(),
+      ];
+    };
+    const opening = vi.spyOn(patient.records, 'openAll');
+    expect(await found('potassium')).toEqual(['Potassium', undefined]);
+    expect(opening.mock.calls.flatMap(([hits]) => hits)).toHaveLength(1);
+    const expected = {
+      creat: ['Creatinine', 'creatinine'],
+      potasium: ['Potassium', 'potassium'],
+      'pota ser high': ['Potassium', 'potassium,serum'],
+      high: ['Potassium', undefined],
+      low: ['Sodium', undefined],
+      '2026-11-12': ['Creatinine', undefined],
+      'ser 13 November 2026': ['Potassium', 'serum'],
+      '2019': ['Sodium', undefined],
+      'sodium serum': ['', undefined],
+      warfarin: ['', ''],
+    };
+    for (const [typed, lines] of Object.entries(expected)) expect(await found(typed), typed).toEqual(lines);
+  });
+
   it('says when the institution was asked, which sees what matches', async () => {
     const { network } = clinic;
     // One category alone: questions go through each month of it.

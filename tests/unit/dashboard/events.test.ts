@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { afterEach, describe, expect, it } from 'vitest';
 import { blockEventSchema, statusSchema } from '#node/client';
 import { HEARTBEAT_MS, RECENT_BLOCKS_MAX } from '../../../dashboard/events.ts';
-import { idOf } from './fake-services.ts';
+import { idOf, personOf } from './fake-services.ts';
 import { eventually, serveFake } from './harness.ts';
 import type { Served } from './harness.ts';
 
@@ -89,6 +89,21 @@ describe('a live view', () => {
     expect(statusSchema.parse(status).condition).toBe('stopped');
     expect(peer).toEqual({ node: Buffer.from(idOf('East Clinic')).toString('hex'), state: 'down' });
     viewer.leave();
+  });
+
+  it('hears of a note under a share only where its reader is signed in', async () => {
+    const served = await serve();
+    const [alice, bob] = [personOf('alice'), personOf('bob')];
+    const viewers = [await view(served)];
+    for (const person of [alice, bob]) {
+      served.services.addAccount(person, 'active');
+      viewers.push(await view(served, { authorization: `Bearer ${await served.signIn(person)}` }));
+    }
+    served.services.emit({ kind: 'advice', reader: alice.id });
+    served.services.emit({ kind: 'block', block: served.services.blockEvent(1) });
+    await eventually(() => viewers.flatMap(heightsOf)).toEqual([1, 1, 1]);
+    const told = viewers.map(({ events }) => events.some(({ event }) => event === 'advice'));
+    expect(told).toEqual([false, true, false]);
   });
 
   it('that comes back gets the blocks that it missed', async () => {

@@ -189,6 +189,14 @@ describe('people are told', () => {
     expect(all).not.toMatch(/emergency|record|patient|doctor|result|message for|[0-9a-f]{64}/i);
   });
 
+  it('of an answer under a share, which is in no block', async () => {
+    await subscribe(alice, 'alice@mail.example');
+    await subscribe(maria, ADDRESS, { topics: ['emergency'] });
+    for (const { id } of [maria, office, alice]) services.emit({ kind: 'advice', reader: id });
+    await soon(() => smtp.inbox.map(({ to }) => to)).toEqual(['<alice@mail.example>']);
+    expect(smtp.inbox[0]?.text).toContain('Something new is waiting for you');
+  });
+
   it('of what happened while the node was away, and once', async () => {
     await subscribe(maria, ADDRESS);
     await served.dashboard.stop();

@@ -6,8 +6,10 @@ import {
   keywordsOf,
   readingOf,
   KEYWORDS_MAX,
+  searchedWordsIn,
   searchKeywordsOf,
   searchTermsOf,
+  similarWords,
   wordsOf,
 } from '#node/records';
 import { BUNDLES, entriesOf } from './synthea.ts';
@@ -292,5 +294,43 @@ describe('wordsOf', () => {
       'ml',
       'b12',
     ]);
+  });
+});
+
+describe('what a person types', () => {
+  it('is a month where it is a date in any usual form, and a year only where it stands alone', () => {
+    for (const date of [
+      '2026-12-02',
+      '2026-12',
+      '02-Dec-2026',
+      '2 december 2026',
+      '2.12.2026',
+      '02-ديسمبر-2026',
+    ])
+      expect(searchTermsOf(`salt ${date}`), date).toEqual([['salt'], ['month:2026-12']]);
+    expect(searchTermsOf('2019')[0]).toHaveLength(12);
+    expect(searchTermsOf('vitamin 2000')).toEqual([['vitamin']]);
+  });
+
+  it('is like the words that it is a part of, or one slip away from, and never like their opposites', () => {
+    const known = ['creatinine', 'creatine', 'potassium', 'hypertension', 'œdème', 'anämie', 'flu'];
+    const like = (typed: string): string => similarWords(typed, known).join();
+    expect(['creat', 'cr', 'tension', 'anamie'].map(like)).toEqual([
+      'creatine,creatinine',
+      'creatine,creatinine',
+      'hypertension',
+      'anämie',
+    ]);
+    for (const slip of ['potasium', 'potasssium', 'potazsium', 'ptoassium', 'potasi'])
+      expect(like(slip), slip).toBe('potassium');
+    expect(['hypotension', 'fly', 'ss'].map(like)).toEqual(['', '', '']);
+  });
+
+  it('is completed by the words of notes and messages too, and by no code', () => {
+    const note = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('Palpitations') };
+    const message = { resourceType: 'Communication', payload: [{ contentString: 'With milk?' }] };
+    expect(searchedWordsIn(note)).toContain('palpitations');
+    expect(searchedWordsIn(message)).toContain('milk');
+    expect([note, message, null].flatMap(searchedWordsIn).join()).not.toMatch(/[:*]/);
   });
 });

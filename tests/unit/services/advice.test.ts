@@ -29,6 +29,9 @@ let posts: AdvicePost[];
 let line: 'whole' | 'dead' | 'loses the answer' = 'whole';
 let handOut = (notes: Note[]): Note[] => notes;
 
+/** Whom a node was to tell of a note. */
+const told: Uint8Array[] = [];
+
 function postAt(node: number): AdvicePost {
   const { network } = clinic;
   const nodeId = network.nodes[node]!.id;
@@ -37,6 +40,7 @@ function postAt(node: number): AdvicePost {
     clock: { now: () => network.timeMs },
     get: (key) => network.state.get(key),
     rows: stores[node]!,
+    onArrival: (reader) => void told.push(reader),
     request: async (to, _protocol, bytes) => {
       if (line === 'dead') throw new Error('away');
       const reply = posts[network.nodes.findIndex(({ id }) => equalBytes(id, to))]!.answer(nodeId, bytes);
@@ -141,6 +145,7 @@ describe('notes under a grant', () => {
 
   it('arrive once when they are sent again, and count as sent only when they have arrived', async () => {
     const note = { grant, text: 'Once.' };
+    told.length = 0;
     for (const state of ['dead', 'loses the answer'] as const) {
       line = state;
       expect(await failure(bob.advice.send(note))).toBe('unavailable');
@@ -148,6 +153,7 @@ describe('notes under a grant', () => {
     }
     line = 'whole';
     await bob.advice.send(note);
+    expect(told).toEqual([alice.keys.id]);
     expect((await textsOf(alice, grant)).slice(2)).toEqual(['Once.']);
     expect((await textsOf(bob, grant)).slice(2)).toEqual(['I: Once.']);
   });

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, Failure, Tag, TextArea } from '../../design/index.ts';
+import { Button, Tag, TextArea } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { minuteText } from '../../words/dates.ts';
@@ -8,6 +8,7 @@ import { KeptForm } from '../parts/kept-form.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { Talk } from './talk.tsx';
 import type { Said } from './talk.tsx';
+import { Outcome } from '../parts/outcome.tsx';
 
 /** As `ADVICE_LENGTH_MAX`. */
 const LENGTH_MAX = 4_000;
@@ -119,7 +120,7 @@ function ToRecord({ patient, name, said }: { patient: string; name: string; said
   };
   return (
     <div class="soft" role="status">
-      {add.error === undefined ? null : <Failure error={add.error} />}
+      <Outcome of={add} />
       {isAdded ? (
         t('doctor.note.done')
       ) : (

@@ -59,10 +59,10 @@ export function ConversationPage({ person }: { person: string }) {
 
 /** Nobody advises somebody without her allergies before the eyes. */
 function Whose({ patient }: { patient: string }) {
-  const state = useCall('doctor.patient', { patient });
+  const state = useCall('record.holds', { patient });
   return (
     <RecordReady state={state} place={placeOf({ patient })}>
-      {({ holds }) => <PatientBanner banner={holds.banner} />}
+      {({ banner }) => <PatientBanner banner={banner} />}
     </RecordReady>
   );
 }

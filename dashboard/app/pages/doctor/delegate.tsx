@@ -3,11 +3,9 @@ import {
   CommitLine,
   Data,
   Empty,
-  Failure,
   Link,
   Notice,
   Page as Frame,
-  Progress,
   SelectField,
   Steps,
 } from '../../design/index.ts';
@@ -23,6 +21,7 @@ import { defaultShare } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
 import { recipientText, shareInputOf, shareSteps } from '../parts/share-steps.tsx';
 import { patientText } from '../parts/names.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 interface Values extends ShareValues {
   patient: string;
@@ -103,14 +102,7 @@ function Wizard({
         beforeSubmit={({ delegate: chosen }) => (
           <Before recipient={recipients.find(({ id }) => id === chosen)} />
         )}
-        outcome={
-          <>
-            {delegate.isRunning ? (
-              <Progress step={delegate.step} label={t('doctor.delegate.working')} />
-            ) : null}
-            {delegate.error === undefined ? null : <Failure error={delegate.error} />}
-          </>
-        }
+        outcome={<Outcome of={delegate} working={t('doctor.delegate.working')} />}
       />
     </>
   );

@@ -2,10 +2,8 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   ErrorSummary,
-  Failure,
   Notice,
   Panel,
-  Progress,
   RadiosField,
   SelectField,
   TextArea,
@@ -19,6 +17,7 @@ import { t } from '../../words/translate.ts';
 import { useWraps } from '../account/account-name.ts';
 import { Confirm } from '../account/confirm.tsx';
 import { PatientChoice } from './patient-choice.tsx';
+import { Outcome } from '../parts/outcome.tsx';
 
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
 const HOURS = ['4', '12', '24', '72'] as const;
@@ -54,8 +53,7 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
       {isChecked ? (
         <>
           <Confirm name={account.name} why={t('doctor.emergency.confirm')} onConfirmed={() => void run()} />
-          {ask.isRunning ? <Progress step={ask.step} label={t('doctor.emergency.working')} /> : null}
-          {ask.error === undefined ? null : <Failure error={ask.error} />}
+          <Outcome of={ask} working={t('doctor.emergency.working')} />
           <Button kind="quiet" onClick={() => setChecked(false)}>
             {t('design.back')}
           </Button>
@@ -136,7 +134,7 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
           label: t('doctor.emergency.hours.count', { count: Number(value) }),
         }))}
       />
-      {look.error === undefined ? null : <Failure error={look.error} />}
+      <Outcome of={look} />
       <div class="actions">
         <Button type="submit" isBusy={look.isRunning}>
           {t('design.continue')}

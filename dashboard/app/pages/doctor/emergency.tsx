@@ -7,7 +7,6 @@ import {
   CommitLine,
   Data,
   Empty,
-  Failure,
   Loading,
   Notice,
   Page as Frame,
@@ -23,6 +22,7 @@ import type { CallState } from '../../state/use-call.ts';
 import type { EmergencyOpened } from '../../worker/doctor/emergency.ts';
 import type { EmergencyLine } from '../../worker/emergencies.ts';
 import { purposeName } from '../../words/clinical/names.ts';
+import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 import { More, STEP } from '../parts/more.tsx';
 import { SummarySheet } from '../parts/summary-sheet.tsx';
@@ -30,7 +30,9 @@ import { Ready } from '../parts/ready.tsx';
 import { ReasonText } from '../parts/reason-text.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
 import { personText } from '../parts/names.ts';
-import { OpenedShare } from './opened-share.tsx';
+import { Marks, ReadLine } from '../parts/read-line.tsx';
+import { Receipts } from '../record/receipts.tsx';
+import { Outcome } from '../parts/outcome.tsx';
 
 /** Asking for access without the patient's consent: a reason, a second person, an end, a review. */
 export function Page() {
@@ -184,8 +186,8 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
       {phase === 'open' && isMine ? (
         <>
           {line.expiresAtMs === null ? null : <Countdown untilMs={line.expiresAtMs} onOver={onEnded} />}
-          {end.error === undefined ? null : <Failure error={end.error} />}
-          {open.error === undefined ? null : <Failure error={open.error} />}
+          <Outcome of={end} />
+          <Outcome of={open} />
           {open.isRunning ? <Loading what={t('doctor.emergency.opening')} /> : null}
           <div class="actions">
             <Button isBusy={open.isRunning} onClick={() => void show()}>
@@ -204,11 +206,33 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
 
 /** What saves a life first, the proof of how it was opened last. */
 function Opened({ opened }: { opened: EmergencyOpened }) {
-  const { summary, threshold } = opened;
+  const { summary, records, threshold } = opened;
   return (
     <div class="stack sheet">
       {summary === null ? null : <SummarySheet summary={summary} />}
-      <OpenedShare opened={opened} threshold={threshold} isEmergency shown={summary === null ? 0 : 1} />
+      {records.map(({ id, read, json }) => (
+        <Panel key={id}>
+          <ul class="lines">
+            <li>
+              {read === null ? t('clinical.untitled') : <ReadLine read={read} />}
+              {read === null ? null : (
+                <span class="line-facts">
+                  {said(read.time)} <Marks read={read} />
+                </span>
+              )}
+            </li>
+          </ul>
+          {json === '' ? null : (
+            <details>
+              <summary>{t('record.source.show')}</summary>
+              <pre class="source" dir="ltr" tabIndex={0} translate={false}>
+                {json}
+              </pre>
+            </details>
+          )}
+        </Panel>
+      ))}
+      <Receipts opened={opened} text={t('doctor.opened.emergency', { threshold })} />
     </div>
   );
 }

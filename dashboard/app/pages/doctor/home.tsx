@@ -128,7 +128,7 @@ function WorkList({ work }: { work: readonly WorkLine[] }) {
             abnormal === 0 ? (
               t('design.none')
             ) : (
-              <Link to={`/doctor/patients/${id}/search?words=flag:abnormal`}>
+              <Link to={`/doctor/patients/${id}/search?words=abnormal`}>
                 <Tag tone="halt">{t('doctor.home.abnormal', { count: abnormal })}</Tag>
               </Link>
             ),

@@ -22,13 +22,13 @@ import { RecordReady } from '../record/record-ready.tsx';
 /** A note into the record of a patient of this doctor. */
 export function Page({ parameters }: PageProps) {
   const patient = parameters['patient'] ?? '';
-  const state = useCall('doctor.patient', { patient });
+  const state = useCall('record.holds', { patient });
   const [written, setWritten] = useState<Written>();
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <Frame title={t('doctor.note.title')} lead={t('doctor.note.lead')}>
       <RecordReady state={state} place={placeOf({ patient })}>
-        {(view) => <PatientBanner banner={view.holds.banner} />}
+        {({ banner }) => <PatientBanner banner={banner} />}
       </RecordReady>
       {isRefused ? null : written === undefined ? (
         <NoteForm patient={patient} onWritten={setWritten} />

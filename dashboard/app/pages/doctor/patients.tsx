@@ -4,11 +4,9 @@ import {
   Button,
   Data,
   Empty,
-  Failure,
   Link,
   Notice,
   Page as Frame,
-  Progress,
   Table,
   Tag,
   TextField,
@@ -21,6 +19,7 @@ import { isNamed } from '../../words/name-match.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { patientText } from '../parts/names.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 /** Everybody this doctor is or was in charge of. */
 export function Page() {
@@ -88,8 +87,7 @@ function SealAgain({ line, onDone }: { line: PatientLine; onDone: (height: numbe
   return (
     <Notice tone="wait" title={t(line.isSealedOut ? 'doctor.seal.title' : 'doctor.seal.guardian', { name })}>
       <p>{t(line.isSealedOut ? 'doctor.seal.text' : 'doctor.seal.guardian.text')}</p>
-      {seal.isRunning ? <Progress step={seal.step} label={t('doctor.seal.working')} /> : null}
-      {seal.error === undefined ? null : <Failure error={seal.error} />}
+      <Outcome of={seal} working={t('doctor.seal.working')} />
       <div class="actions">
         <Button isBusy={seal.isRunning} onClick={() => void run()}>
           {t(line.isSealedOut ? 'doctor.seal.action' : 'doctor.seal.guardian.action')}

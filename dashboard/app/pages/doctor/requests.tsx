@@ -6,7 +6,6 @@ import {
   Data,
   Dialog,
   Empty,
-  Failure,
   Link,
   Page as Frame,
   Panel,
@@ -24,6 +23,7 @@ import { statusText } from '../parts/request-status.ts';
 import { personText } from '../parts/names.ts';
 import { useQuestion } from '../../state/use-question.ts';
 import type { Asking } from '../../state/use-question.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 /** What others ask of this doctor, and what she asked of others. */
 export function Page() {
@@ -175,7 +175,7 @@ function Refuse(props: Pick<Asking<never>, 'onClose' | 'onDone'> & { request: Do
         lengthMax={1000}
         problems={isMissing ? [{ field: 'reason', text: t('sharing.request.reason.wrong') }] : []}
       />
-      {refuse.error === undefined ? null : <Failure error={refuse.error} />}
+      <Outcome of={refuse} />
       <div class="actions">
         <Button kind="danger" isBusy={refuse.isRunning} onClick={() => void run()}>
           {t('sharing.request.refuse')}

@@ -23,6 +23,8 @@ export const doctorRoutes: Route[] = [
   page('/delegations/new', 'doctor.delegate.title', () => import('./delegate.tsx')),
   page('/shared', 'doctor.shared.title', () => import('./shared.tsx'), 5),
   page('/shared/:grant', 'doctor.granted.title', () => import('./granted.tsx')),
+  page('/shared/:grant/records/:id', 'doctor.record.title', record),
+  page('/shared/:grant/series/:code', 'doctor.series.title', series),
   pagesOf('doctor', [...RECORD_WORDS, 'account', 'public'])(
     '/emergency',
     'doctor.emergency.title',

@@ -9,7 +9,12 @@ const CODES = Object.keys(clinical)
   .map((key) => key.slice(PREFIX.length));
 
 /** Which part of a record is looked at: one category, or all, which is the empty one. Words: section `record`. */
-export function CategoryField({ value, onChange }: { value: string; onChange: (value: string) => void }) {
+export function CategoryField(props: {
+  value: string;
+  onChange: (value: string) => void;
+  among?: readonly string[] | undefined;
+}) {
+  const { value, onChange, among = CODES } = props;
   return (
     <SelectField
       name="category"
@@ -18,7 +23,7 @@ export function CategoryField({ value, onChange }: { value: string; onChange: (v
       onChange={onChange}
       options={[
         { value: '', label: t('record.list.everything') },
-        ...CODES.map((code) => ({ value: code, label: categoryName(code) })),
+        ...among.map((code) => ({ value: code, label: categoryName(code) })),
       ]}
     />
   );

@@ -3,11 +3,11 @@ import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { Plots } from './measured.tsx';
-import { ownerIn } from './record-acts.tsx';
+import type { Place } from '../record/place.ts';
 
 /** How what stands in one record went over the years; nothing for what was measured once. */
-export function Course({ base, record }: { base: string; record: string }) {
-  const state = useCall('record.course', { patient: ownerIn(base), record });
+export function Course({ place: { whose, base }, record }: { place: Place; record: string }) {
+  const state = useCall('record.course', { ...whose, record });
   return (
     <Ready state={state}>
       {({ sign, found, isComplete }) => (

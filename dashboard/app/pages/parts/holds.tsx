@@ -21,30 +21,38 @@ interface Held {
   gap?: Gap | null;
   /** Where the pages of the record are. */
   base?: string;
+  isReadOnly?: boolean;
 }
 
 /** The key information, whatever its date, under the name of its section. */
-export function Holds({ sections, gap = null, base }: Held) {
-  // Where nothing stands, each section says so itself.
+export function Holds({ sections, gap = null, ...place }: Held) {
+  // Where nothing stands, each section says so itself; of a share, which leaves out most, one line does.
   const isPart = sections.some((section) => section.gap === null);
+  const unshared = sections.filter((section) => section.gap === 'unshared');
+  const names = unshared.map(({ section }) => said({ word: `section.${section}` })).join(t('design.comma'));
   return (
     <div class="holds">
       {gap === null || !isPart ? null : <p class="holds-gap">{t(`clinical.gap.rest.${gap}`)}</p>}
-      {sections.map((section) => (
-        <Section key={section.section} holding={section} base={base} />
-      ))}
+      {sections.map((section) =>
+        unshared.includes(section) ? null : <Section key={section.section} holding={section} {...place} />,
+      )}
+      {names === '' ? null : <p class="holds-gap">{t('record.unshared', { names })}</p>}
     </div>
   );
 }
 
-function Section({ holding, base }: { holding: HoldingView; base: string | undefined }) {
+function Section({
+  holding,
+  base,
+  isReadOnly,
+}: Pick<Held, 'base' | 'isReadOnly'> & { holding: HoldingView }) {
   const { section, lines, gap } = holding;
   const [shown, setShown] = useState(SHOWN_FIRST);
   const left = lines.length - shown;
   const title = said({ word: `section.${section}` });
   const form = FORMS[section];
   const add =
-    base === undefined || form === undefined ? null : (
+    base === undefined || form === undefined || isReadOnly === true ? null : (
       <Link to={`${base}/entries/${form}`} label={`${t('clinical.add')}: ${title}`}>
         {t('clinical.add')}
       </Link>

@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks';
 import type { ComponentChildren } from 'preact';
-import { Button, DraftNote, ErrorSummary, Failure, Progress } from '../../design/index.ts';
+import { Button, DraftNote, ErrorSummary } from '../../design/index.ts';
 import type { ButtonKind, Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useDraft } from '../../state/use-draft.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import type { DraftValues } from '../../worker/draft/calls.ts';
+import { Outcome } from './outcome.tsx';
 
 interface KeptFormProps<N extends CallName, V extends DraftValues> {
   /** What sends it. */
@@ -57,8 +58,7 @@ export function KeptForm<N extends CallName, V extends DraftValues>(props: KeptF
       <ErrorSummary problems={problems} />
       <DraftNote restored={draft.restored} onDiscard={discard} />
       {props.children(problems)}
-      {send.isRunning ? <Progress step={send.step} label={props.working} /> : null}
-      {send.error === undefined ? null : <Failure error={send.error} />}
+      <Outcome of={send} working={props.working} />
       <div class="actions">
         <Button type="submit" kind={props.kind ?? 'primary'} isBusy={send.isRunning}>
           {props.action}

@@ -1,9 +1,10 @@
 import type { ComponentChildren } from 'preact';
-import { Button, Dialog, Failure, Progress } from '../../design/index.ts';
+import { Button, Dialog } from '../../design/index.ts';
 import type { ButtonKind } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
+import { Outcome } from './outcome.tsx';
 
 /** One call that is made after a question. It is there while it is asked: what failed for one thing is not said of the next. */
 export function Question<N extends CallName>(props: {
@@ -29,8 +30,7 @@ export function Question<N extends CallName>(props: {
   return (
     <Dialog isOpen title={title} onClose={onClose} closeLabel={closeLabel}>
       {props.children}
-      {act.isRunning ? <Progress step={act.step} label={t('design.commit.waiting')} /> : null}
-      {act.error === undefined ? null : <Failure error={act.error} />}
+      <Outcome of={act} working={t('design.commit.waiting')} />
       <Button kind={props.kind ?? 'danger'} isBusy={act.isRunning} onClick={() => void run()}>
         {props.action}
       </Button>

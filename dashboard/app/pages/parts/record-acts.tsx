@@ -3,6 +3,7 @@ import { Agreed, Button, Link } from '../../design/index.ts';
 import type { InputOf } from '../../worker/calls.ts';
 import type { ReadView } from '../../worker/record/read.ts';
 import { t } from '../../words/translate.ts';
+import type { Place } from '../record/place.ts';
 import { Question } from './question.tsx';
 
 /** Types that a form can correct. */
@@ -20,17 +21,16 @@ const STRUCK = new Set(
   ),
 );
 
-/** Whose record it is by the place of its pages: `/patient` (one's own, ''), `/patient/wards/…`, `/doctor/patients/…`. */
-export const ownerIn = (base: string): string => base.split('/')[3] ?? '';
-
 /** What whoever may write here can do about one record: correct it, call it off, or strike it out. */
-export function RecordActs({ base, record, read }: { base: string; record: string; read: ReadView }) {
+export function RecordActs(props: { place: Place; record: string; read: ReadView }) {
+  const { record, read } = props;
+  const { reader, whose, base } = props.place;
   const [height, setHeight] = useState<number>();
   const { type, isOff } = read;
   const form = Object.hasOwn(FORMS, type) ? FORMS[type] : undefined;
-  if (!STRUCK.has(type)) return null;
+  if (reader === 'colleague' || !STRUCK.has(type)) return null;
   if (height !== undefined) return <Agreed height={height} />;
-  const place = { patient: ownerIn(base), record };
+  const place = { ...whose, record };
   return (
     <div class="actions no-print">
       {form === undefined ? null : (

@@ -1,19 +1,12 @@
-import { useState } from 'preact/hooks';
-import { Button, Data, Panel, Table } from '../../design/index.ts';
+import { Data, Panel, Table } from '../../design/index.ts';
 import type { ResultView } from '../../worker/record/results.ts';
 import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 import { SparkLine } from '../record/spark-line.tsx';
-import { Plots } from './measured.tsx';
 import { rangeText } from './range-text.ts';
 
-/**
- * The newest result of each test of a laboratory, with its usual range and how it went. `base`: where the pages of the
- * record are, which show the whole course; without it the course opens here.
- */
-export function Results({ results, base }: { results: readonly ResultView[]; base?: string }) {
-  const [chosen, setChosen] = useState('');
-  const open = results.find(({ course }) => course.code === chosen);
+/** The newest result of each test of a laboratory, with its usual range and how it went. `base`: where the pages of the record are. */
+export function Results({ results, base }: { results: readonly ResultView[]; base: string }) {
   if (results.length === 0) return null;
   return (
     <Panel>
@@ -26,12 +19,7 @@ export function Results({ results, base }: { results: readonly ResultView[]; bas
             id: 'test',
             label: t('record.results.test'),
             isHead: true,
-            cell: ({ record, course }) =>
-              base === undefined ? (
-                nameOf(course)
-              ) : (
-                <a href={`${base}/records/${record}`}>{nameOf(course)}</a>
-              ),
+            cell: ({ record, course }) => <a href={`${base}/records/${record}`}>{nameOf(course)}</a>,
             sort: ({ course }) => nameOf(course),
           },
           { id: 'value', label: t('record.plot.value'), cell: (result) => <Found result={result} /> },
@@ -46,25 +34,9 @@ export function Results({ results, base }: { results: readonly ResultView[]; bas
             cell: ({ time }) => <Data>{said(time)}</Data>,
             sort: ({ course }) => course.timesMs.at(-1) ?? 0,
           },
-          {
-            id: 'course',
-            label: t('record.results.course'),
-            cell: ({ course }) =>
-              base === undefined && course.timesMs.length > 1 ? (
-                <Button
-                  kind="quiet"
-                  label={`${t('record.results.show')}: ${nameOf(course)}`}
-                  onClick={() => setChosen(course.code)}
-                >
-                  {t('record.results.show')}
-                </Button>
-              ) : (
-                <Line course={course} />
-              ),
-          },
+          { id: 'course', label: t('record.results.course'), cell: ({ course }) => <Line course={course} /> },
         ]}
       />
-      {open === undefined ? null : <Plots found={[open.course]} />}
     </Panel>
   );
 }

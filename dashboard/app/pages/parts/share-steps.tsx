@@ -4,6 +4,7 @@ import type { Recipient } from '../../worker/record/recipients.ts';
 import { dateText, writtenDayText } from '../../words/dates.ts';
 import { categoryName, categoryNames, purposeName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
+import { personText } from './names.ts';
 import { periodText } from './share-period.ts';
 import { compartmentsIn, monthsIn, recentMonthsOf } from './share-range.ts';
 import type { ShareValues } from './share-range.ts';
@@ -41,10 +42,9 @@ export function shareSteps(recipients: readonly Recipient[], nowMs: number): Ste
 }
 
 export function recipientText({ name, id, speciality, home, role }: Recipient): string {
-  const who = name === '' ? id.slice(0, 8) : name;
   const what =
     speciality === '' ? t(role === 'researcher' ? 'shell.role.researcher' : 'shell.role.doctor') : speciality;
-  return `${who} (${what}, ${home})`;
+  return `${personText(name, id)} (${what}, ${home})`;
 }
 
 function whoStep(recipients: readonly Recipient[]): Step<ShareValues> {

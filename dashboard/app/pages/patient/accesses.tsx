@@ -3,7 +3,6 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   Empty,
-  Failure,
   Notice,
   Page as Frame,
   Panel,
@@ -21,6 +20,7 @@ import { t } from '../../words/translate.ts';
 import { actText, hasSeen } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';
 import { personText } from '../parts/names.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 type Filter = 'seen' | 'others' | 'all';
 
@@ -182,7 +182,7 @@ function Keep() {
           </Button>
         ))}
       </div>
-      {file.error === undefined ? null : <Failure error={file.error} />}
+      <Outcome of={file} />
     </Panel>
   );
 }

@@ -11,6 +11,7 @@ import { SummarySheet } from '../parts/summary-sheet.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { ReasonText } from '../parts/reason-text.tsx';
 import { personText } from '../parts/names.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 const VERDICTS = ['justified', 'not-justified'] as const;
@@ -115,9 +116,9 @@ function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void })
   return (
     <Panel title={t('patient.emergency.list')}>
       {view.accesses.length === 0 ? <p class="soft">{t('patient.emergency.none')}</p> : null}
-      {end.error === undefined ? null : <Failure error={end.error} />}
+      <Outcome of={end} />
       <Agreed height={height} />
-      {review.error === undefined ? null : <Failure error={review.error} />}
+      <Outcome of={review} />
       <ul class="lines">
         {view.accesses.map(({ id, doctorName, reason, text, phase, verdict, mayReview, timeMs }) => (
           <li key={id}>

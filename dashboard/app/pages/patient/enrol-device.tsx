@@ -4,10 +4,8 @@ import {
   CheckboxesField,
   CopyCode,
   ErrorSummary,
-  Failure,
   Agreed,
   Panel,
-  Progress,
   QrCode,
   SelectField,
   TextArea,
@@ -17,6 +15,7 @@ import { useAction } from '../../state/use-action.ts';
 import { minuteText } from '../../words/dates.ts';
 import { categoryName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 const WRITABLE = ['vital-signs', 'laboratory', 'device', 'other'];
 const AHEAD = ['1', '3', '6', '12'] as const;
@@ -51,7 +50,7 @@ export function EnrolDevice({ onDone }: { onDone: () => void }) {
           <Answer onDone={done} />
         </div>
       )}
-      {invite.error === undefined ? null : <Failure error={invite.error} />}
+      <Outcome of={invite} />
     </Panel>
   );
 }
@@ -102,8 +101,7 @@ function Answer({ onDone }: { onDone: (height: number) => void }) {
           label: t('patient.devices.ahead.months', { count: Number(value) }),
         }))}
       />
-      {enrol.isRunning ? <Progress step={enrol.step} label={t('design.commit.waiting')} /> : null}
-      {enrol.error === undefined ? null : <Failure error={enrol.error} />}
+      <Outcome of={enrol} working={t('design.commit.waiting')} />
       <div class="actions">
         <Button type="submit" isBusy={enrol.isRunning}>
           {t('patient.devices.add')}

@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Agreed, Button, Failure, Link, Page as Frame, Panel, Progress } from '../../design/index.ts';
+import { Agreed, Button, Link, Page as Frame, Panel } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -11,6 +11,7 @@ import { Ready } from '../parts/ready.tsx';
 import { useQuestion } from '../../state/use-question.ts';
 import type { Asking } from '../../state/use-question.ts';
 import { Question } from '../parts/question.tsx';
+import { Outcome } from '../parts/outcome.tsx';
 
 type View = OutputOf<'patient.guardians'>;
 type Guardian = View['guardians'][number];
@@ -106,8 +107,7 @@ function Seal({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
   return (
     <>
       <p>{t('ties.guardian.seal.text')}</p>
-      {seal.isRunning ? <Progress step={seal.step} label={t('design.commit.waiting')} /> : null}
-      {seal.error === undefined ? null : <Failure error={seal.error} />}
+      <Outcome of={seal} working={t('design.commit.waiting')} />
       <div class="actions">
         <Button isBusy={seal.isRunning} onClick={() => void act()}>
           {t('ties.guardian.seal')}

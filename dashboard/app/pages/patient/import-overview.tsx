@@ -35,6 +35,13 @@ const TYPE_WORDS = new Map<string, WordKey>([
 
 const day = (time: string | undefined): string => time?.slice(0, 10) ?? '';
 
+type People = ImportOverview['people'];
+
+/** What a file calls somebody; of several without a name, its own mark is all that tells them apart. */
+export function nameIn(people: People, { id, name }: People[number]): string {
+  return name ?? t(people.length === 1 ? 'patient.import.unnamed' : 'patient.import.unnamed.one', { id });
+}
+
 /** Why the reading ended, and what helps. */
 function failureText({ code, line }: NonNullable<ImportOverview['failure']>): string {
   if (code === 'breaks-off' && line !== undefined) return t('patient.import.breaks', { line });
@@ -46,6 +53,7 @@ function failureText({ code, line }: NonNullable<ImportOverview['failure']>): st
 export function FileOverview({ overview, isAsking }: { overview: ImportOverview; isAsking: boolean }) {
   const { records, kinds, people, failure } = overview;
   const others = people.filter(({ isOther }) => isOther === true);
+  const namesOf = (some: People): string => some.map((one) => nameIn(people, one)).join(t('design.comma'));
   const title =
     records > 0 ? 'patient.import.found' : isAsking ? 'patient.import.open' : 'patient.import.nothing';
   return (
@@ -53,14 +61,12 @@ export function FileOverview({ overview, isAsking }: { overview: ImportOverview;
       <Notice tone={records === 0 && !isAsking ? 'halt' : 'plain'} title={t(title, { count: records })}>
         {people.length === 0 ? null : (
           <p>
-            {t('patient.import.about')}{' '}
-            <Data>{people.map(({ id, name }) => name ?? `Patient/${id}`).join(', ')}</Data>
+            {t('patient.import.about')} <Data>{namesOf(people)}</Data>
           </p>
         )}
         {others.length === 0 ? null : (
           <p>
-            {t('patient.import.others')}{' '}
-            <Data>{others.map(({ id, name }) => name ?? `Patient/${id}`).join(', ')}</Data>
+            {t('patient.import.others')} <Data>{namesOf(others)}</Data>
           </p>
         )}
         {failure === undefined ? null : <p>{failureText(failure)}</p>}

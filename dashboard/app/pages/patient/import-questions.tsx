@@ -4,6 +4,7 @@ import type { Problem } from '../../design/index.ts';
 import { COLUMN_MEANINGS, DAYS_SINCE, takenAmong, unitName, zoneOf } from '#node/records';
 import type { DateOrder, DaysSince, ImportAnswers, ImportOverview } from '#node/records';
 import { t } from '../../words/translate.ts';
+import { nameIn } from './import-overview.tsx';
 
 interface Open {
   readonly zone: boolean;
@@ -45,9 +46,9 @@ function openIn(overview: ImportOverview, answers: ImportAnswers): Open {
         ? inTable.map((value) => ({ value, label: value }))
         : isWhoseClear(overview, answers)
           ? []
-          : people.map(({ id, name, born }) => ({
-              value: id,
-              label: [name ?? `Patient/${id}`, born].filter(Boolean).join(', '),
+          : people.map((one) => ({
+              value: one.id,
+              label: [nameIn(people, one), one.born].filter(Boolean).join(', '),
             })),
   };
 }

@@ -5,15 +5,12 @@ import {
   CommitLine,
   Data,
   Dialog,
-  Failure,
   Link,
   Notice,
   Page as Frame,
   Panel,
-  Progress,
   TextField,
 } from '../../design/index.ts';
-import type { Action } from '../../state/use-action.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SealedView } from '../../worker/patient/sealed.ts';
@@ -21,6 +18,7 @@ import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { personText } from '../parts/names.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 type Done = (height: number | null) => void;
 
@@ -127,7 +125,7 @@ function OldCode({ onDone }: { onDone: Done }) {
           onInput={setCode}
           lengthMax={100}
         />
-        <Outcome action={unseal} />
+        <Outcome of={unseal} working={t('sealed.working')} />
         <div class="actions">
           <Button type="submit" kind="secondary" isBusy={unseal.isRunning}>
             {t('sealed.code.action')}
@@ -159,7 +157,7 @@ function Deposit({ onDone }: { onDone: Done }) {
           onInput={setPassphrase}
           lengthMax={256}
         />
-        <Outcome action={unseal} />
+        <Outcome of={unseal} working={t('sealed.working')} />
         <div class="actions">
           <Button type="submit" isBusy={unseal.isRunning}>
             {t('sealed.deposit.action')}
@@ -195,20 +193,11 @@ function StartAnew({ onDone }: { onDone: Done }) {
         closeLabel={t('design.cancel')}
       >
         <p>{t('sealed.anew.final')}</p>
-        <Outcome action={start} />
+        <Outcome of={start} working={t('sealed.working')} />
         <Button kind="danger" isBusy={start.isRunning} onClick={() => void run()}>
           {t('sealed.anew.action')}
         </Button>
       </Dialog>
     </Panel>
-  );
-}
-
-function Outcome({ action }: { action: Pick<Action<never, unknown>, 'isRunning' | 'step' | 'error'> }) {
-  return (
-    <>
-      {action.isRunning ? <Progress step={action.step} label={t('sealed.working')} /> : null}
-      {action.error === undefined ? null : <Failure error={action.error} />}
-    </>
   );
 }

@@ -1,15 +1,6 @@
 import '../record/record.css';
 import { useMemo, useState } from 'preact/hooks';
-import {
-  CommitLine,
-  Empty,
-  Failure,
-  Link,
-  Notice,
-  Page as Frame,
-  Progress,
-  Steps,
-} from '../../design/index.ts';
+import { CommitLine, Empty, Link, Notice, Page as Frame, Steps } from '../../design/index.ts';
 import { navigate, query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -20,6 +11,7 @@ import { Ready } from '../parts/ready.tsx';
 import { defaultShare } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
 import { recipientText, shareInputOf, shareSteps } from '../parts/share-steps.tsx';
+import { Outcome } from '../parts/outcome.tsx';
 
 /** Who, what, why and until when; then all answers to check; then the signature. */
 export function Page() {
@@ -56,12 +48,7 @@ function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
       isBusy={share.isRunning}
       onCancel={() => navigate('/patient/sharing')}
       beforeSubmit={(values) => <Before values={values} recipients={recipients} />}
-      outcome={
-        <>
-          {share.isRunning ? <Progress step={share.step} label={t('design.commit.waiting')} /> : null}
-          {share.error === undefined ? null : <Failure error={share.error} />}
-        </>
-      }
+      outcome={<Outcome of={share} working={t('design.commit.waiting')} />}
     />
   );
 }

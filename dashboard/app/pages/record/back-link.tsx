@@ -1,13 +1,17 @@
 import { Link } from '../../design/index.ts';
 import { t } from '../../words/translate.ts';
 import type { Place } from './place.ts';
+import { ShareReceipts } from './receipts.tsx';
 
-/** To the record of which this is a part; one's own is in the menu. */
-export function BackLink({ place: { reader, base } }: { place: Place }) {
+/** To the record of which this is a part; one's own is in the menu. Under a share, what proves the opening stands before it. */
+export function BackLink({ place: { reader, whose, base } }: { place: Place }) {
   if (reader === 'patient') return null;
   return (
-    <p>
-      <Link to={base}>{t(reader === 'doctor' ? 'doctor.record.back' : 'ties.guardian.ward.back')}</Link>
-    </p>
+    <>
+      {whose.grant === undefined ? null : <ShareReceipts grant={whose.grant} />}
+      <p class="no-print">
+        <Link to={base}>{t(reader === 'guardian' ? 'ties.guardian.ward.back' : 'doctor.record.back')}</Link>
+      </p>
+    </>
   );
 }

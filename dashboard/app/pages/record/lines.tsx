@@ -1,5 +1,5 @@
 import './record.css';
-import { Button, Empty, Loading, Notice, PatientBanner, ProofLine } from '../../design/index.ts';
+import { Button, Loading, Notice, PatientBanner, ProofLine } from '../../design/index.ts';
 import type { Chart } from '../../worker/record/lines.ts';
 import { t } from '../../words/translate.ts';
 import { Days } from '../parts/days.tsx';
@@ -20,40 +20,20 @@ export function ChartBanner({ chart: { banner } }: { chart: Chart }) {
 
 /** `base`: where the pages of this record are. */
 export function Lines({ chart, base, onEarlier }: { chart: Chart; base: string; onEarlier: () => void }) {
-  const { lines, results, coming, left, proof, isComplete, wasAsked } = chart;
-  if (lines.length === 0 && coming === 0) {
-    return (
-      <>
-        <Empty title={t('record.list.empty')}>
-          <p>{t('record.list.empty.text')}</p>
-        </Empty>
-        <ProofLine {...proof} />
-        {wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
-      </>
-    );
-  }
-  if (coming > 0) {
-    return (
-      <>
-        <Results results={results} base={base} />
-        <Days lines={lines} base={base}>
-          <Loading what={t('record.list.coming', { count: coming })} />
-        </Days>
-      </>
-    );
-  }
+  const { lines, results, coming, left, proof, isComplete } = chart;
   return (
     <>
       <Results results={results} base={base} />
       <Days lines={lines} base={base}>
-        {left === 0 ? null : (
+        {coming > 0 ? (
+          <Loading what={t('record.list.coming', { count: coming })} />
+        ) : left === 0 ? null : (
           <Button kind="secondary" onClick={onEarlier}>
             {t('record.list.earlier', { count: left })}
           </Button>
         )}
       </Days>
-      {isComplete ? <ProofLine {...proof} /> : <p>{t('record.list.incomplete')}</p>}
-      {wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
+      {coming > 0 ? null : isComplete ? <ProofLine {...proof} /> : <p>{t('record.list.incomplete')}</p>}
     </>
   );
 }

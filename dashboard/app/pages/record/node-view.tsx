@@ -12,7 +12,7 @@ import { RecordReady } from './record-ready.tsx';
 export function Page({ parameters }: PageProps) {
   const place = placeOf(parameters);
   const id = parameters['id'] ?? '';
-  const state = useCall('record.node-view', { patient: place.patient, record: id });
+  const state = useCall('record.node-view', { ...place.whose, record: id });
   return (
     <Frame title={t('record.node.title')} lead={t('record.node.lead')} isWide>
       <RecordReady state={state} place={place}>

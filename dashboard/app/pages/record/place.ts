@@ -1,18 +1,21 @@
 import { path } from '../../router/location.ts';
 import type { PageProps } from '../../router/routes.ts';
+import type { Whose } from '../../worker/record/whose.ts';
 
-/** Whose record a page shows, to whom, and where the other pages of it are. */
+/** Whose record a page shows, to whom, and where the other pages of it are. A colleague reads under a share. */
 export interface Place {
-  readonly reader: 'patient' | 'guardian' | 'doctor';
-  /** Hex; empty for the reader's own. */
-  readonly patient: string;
+  readonly reader: 'patient' | 'guardian' | 'doctor' | 'colleague';
+  readonly whose: Whose;
   readonly base: string;
 }
 
-export function placeOf({ patient = '' }: PageProps['parameters']): Place {
+export function placeOf({ patient = '', grant }: PageProps['parameters']): Place {
+  if (grant !== undefined)
+    return { reader: 'colleague', whose: { patient, grant }, base: `/doctor/shared/${grant}` };
+  const whose = { patient };
   if (path.value.startsWith('/doctor/'))
-    return { reader: 'doctor', patient, base: `/doctor/patients/${patient}` };
+    return { reader: 'doctor', whose, base: `/doctor/patients/${patient}` };
   return patient === ''
-    ? { reader: 'patient', patient, base: '/patient' }
-    : { reader: 'guardian', patient, base: `/patient/wards/${patient}` };
+    ? { reader: 'patient', whose, base: '/patient' }
+    : { reader: 'guardian', whose, base: `/patient/wards/${patient}` };
 }

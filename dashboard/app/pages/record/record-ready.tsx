@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { Failure, Link, Notice } from '../../design/index.ts';
+import { Empty, Failure, Link, Notice } from '../../design/index.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { CallError } from '../../worker/call-error.ts';
 import { t } from '../../words/translate.ts';
@@ -14,10 +14,19 @@ export function RecordReady<T>(props: {
 }) {
   const { state, place, children } = props;
   if (state.kind === 'failed' && state.error.code === 'no-access') {
-    if (place.reader === 'doctor') return <NotInCharge error={state.error} patient={place.patient} />;
+    if (place.reader === 'doctor') return <NotInCharge error={state.error} patient={place.whose.patient} />;
     if (place.reader === 'guardian') return <NotTheGuardian />;
+    if (place.reader === 'colleague') return <ShareOver />;
   }
   return <Ready state={state}>{children}</Ready>;
+}
+
+export function ShareOver() {
+  return (
+    <Empty title={t('doctor.granted.over')}>
+      <p>{t('doctor.granted.over.text')}</p>
+    </Empty>
+  );
 }
 
 function NotTheGuardian() {
@@ -30,7 +39,7 @@ function NotTheGuardian() {
 }
 
 /** A record that is refused, and the doors beside it. */
-export function NotInCharge({ error, patient }: { error: CallError; patient: string }) {
+function NotInCharge({ error, patient }: { error: CallError; patient: string }) {
   return (
     <>
       <Failure error={error} />

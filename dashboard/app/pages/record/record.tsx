@@ -31,6 +31,7 @@ import { RecordActs } from '../parts/record-acts.tsx';
 import { personText } from '../parts/names.ts';
 import { BackLink } from './back-link.tsx';
 import { placeOf } from './place.ts';
+import type { Place } from './place.ts';
 import { RecordReady } from './record-ready.tsx';
 import { StoredFile } from './stored-file.tsx';
 import { usualRangeOf } from './usual-range.ts';
@@ -38,12 +39,12 @@ import { usualRangeOf } from './usual-range.ts';
 /** One record in full, to whoever may read it. */
 export function Page({ parameters }: PageProps) {
   const place = placeOf(parameters);
-  const state = useCall('record.open', { patient: place.patient, record: parameters['id'] ?? '' });
+  const state = useCall('record.open', { ...place.whose, record: parameters['id'] ?? '' });
   const title = state.kind === 'ready' ? titleOf(state.value) : '';
   return (
     <Frame title={title === '' ? t('record.title') : title} isWide>
       <RecordReady state={state} place={place}>
-        {(record) => <Opened record={record} base={place.base} />}
+        {(record) => <Opened record={record} place={place} />}
       </RecordReady>
       <BackLink place={place} />
     </Frame>
@@ -53,9 +54,9 @@ export function Page({ parameters }: PageProps) {
 /** What it is, with all that may turn it around; empty when it does not say. */
 const titleOf = ({ read }: RecordView): string => (read === null ? '' : headText(read));
 
-/** `base`: where the pages of this record are. */
-function Opened({ record, base }: { record: RecordView; base: string }) {
+function Opened({ record, place }: { record: RecordView; place: Place }) {
   const { read } = record;
+  const { base } = place;
   return (
     <>
       <PatientBanner banner={record.banner} />
@@ -71,12 +72,14 @@ function Opened({ record, base }: { record: RecordView; base: string }) {
         {read === null ? null : <Finding read={read} />}
         <Summary rows={rowsOf(record)} />
         <ProofLine {...record.proof} />
-        <p>
-          <Link to={`${base}/records/${record.id}/node`}>{t('record.node')}</Link>
-        </p>
+        {place.reader === 'colleague' ? null : (
+          <p class="no-print">
+            <Link to={`${base}/records/${record.id}/node`}>{t('record.node')}</Link>
+          </p>
+        )}
       </Panel>
       {read?.type === 'Observation' && read.struck === null ? (
-        <Course base={base} record={record.id} />
+        <Course place={place} record={record.id} />
       ) : null}
       {record.summary === null ? null : <Contents summary={record.summary} />}
       {record.attachments.map((attachment, i) => (
@@ -84,7 +87,7 @@ function Opened({ record, base }: { record: RecordView; base: string }) {
       ))}
       {record.file === null ? null : <StoredFile file={record.file} />}
       {read === null || read.struck !== null ? null : (
-        <RecordActs base={base} record={record.id} read={read} />
+        <RecordActs place={place} record={record.id} read={read} />
       )}
       <Technical record={record} />
     </>
@@ -135,7 +138,14 @@ function Finding({ read }: { read: ReadView }) {
   );
 }
 
-function rowsOf({ read, isOwn, writer, writerName, category, anchoredMs, json }: RecordView) {
+function writerText({ isOwn, writer, writerName, writerRole }: RecordView): string {
+  if (isOwn) return t('clinical.you');
+  if (writerName === '' && writerRole === 'device') return t('record.written.device');
+  return personText(writerName, writer);
+}
+
+function rowsOf(record: RecordView) {
+  const { read, category, anchoredMs, json } = record;
   const usual = read?.type === 'Observation' ? usualRangeOf(json) : '';
   return [
     ...(usual === '' ? [] : [{ label: t('record.results.usual'), value: <Data>{usual}</Data> }]),
@@ -150,7 +160,7 @@ function rowsOf({ read, isOwn, writer, writerName, category, anchoredMs, json }:
       label: t('record.written'),
       value: (
         <>
-          {isOwn ? t('clinical.you') : personText(writerName, writer)}, <Time atMs={anchoredMs} />
+          {writerText(record)}, <Time atMs={anchoredMs} />
         </>
       ),
     },
@@ -209,9 +219,9 @@ function Attachment({ attachment }: { attachment: RecordView['attachments'][numb
       {url === undefined ? null : mediaType.startsWith('image/') ? (
         <img class="document-picture" src={url} alt={name} />
       ) : mediaType === 'text/plain' ? (
-        <pre class="source" tabIndex={0} translate={false}>
+        <p class="said" dir="auto" translate={false}>
           {new TextDecoder().decode(bytes)}
-        </pre>
+        </p>
       ) : (
         <Pdf url={url} name={name} />
       )}

@@ -14,7 +14,7 @@ export function Page({ parameters }: PageProps) {
   const place = placeOf(parameters);
   const code = parameters['code'] ?? '';
   const [span, setSpan] = useState(FIRST_SPAN);
-  const state = useCall('record.series', { patient: place.patient, code, months: Number(span) });
+  const state = useCall('record.series', { ...place.whose, code, months: Number(span) });
   return (
     <MeasuredPage code={code} span={span} onSpan={setSpan}>
       <RecordReady state={state} place={place}>

@@ -1,8 +1,9 @@
-import { Button, Failure, Panel, Progress, saveFile, Summary } from '../../design/index.ts';
+import { Button, Panel, Progress, saveFile, Summary } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { FileView } from '../../worker/record/file.ts';
 import { sizeText } from '../../words/sizes.ts';
 import { t } from '../../words/translate.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>;
 
@@ -36,7 +37,7 @@ export function StoredFile({ file }: { file: FileView }) {
       />
       <p class="soft">{t('record.file.note')}</p>
       {save.isRunning ? <Progress step={step} label={label} /> : null}
-      {save.error === undefined ? null : <Failure error={save.error} />}
+      <Outcome of={save} />
       <div class="actions">
         <Button isBusy={save.isRunning} onClick={() => void start()}>
           {t('record.file.save')}

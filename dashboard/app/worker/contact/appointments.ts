@@ -18,12 +18,11 @@ export async function appointments(
   input: { patient: string },
 ): Promise<AppointmentView[]> {
   const self = await ownerFor(context, input.patient);
-  const { client, patient, options } = self;
-  const found = await hitsOf(client, { patient, keywords: ['type:Appointment'] }, options);
+  const found = await hitsOf(self, { keywords: ['type:Appointment'] });
   // Yesterday is still today somewhere; `all` comes after every month.
   const month = new Date(Date.now() - 86_400_000).toISOString().slice(0, 7);
   const hits = found.hits.filter(({ compartment }) => compartment.period >= month);
-  const records = await openAll(client, hits, options);
+  const records = await openAll(self, hits);
   const ids = new Map(records.map((record) => [resourceIn(record), toHex(record.hit.recordId)]));
   return comingAppointments(await groundFor(self, records)).flatMap(({ resource, ...rest }) => {
     const id = ids.get(resource);

@@ -81,7 +81,7 @@ export async function conversation(
   const name = await nameOfOther(place);
   const view = async (part: Parameters<typeof messagesOf>[2]): Promise<ConversationView> => {
     const { hits, height } = await messagesOf(client, { patient, doctor }, part, options);
-    const records = await openAll(client, hits.slice(0, count), options);
+    const records = await openAll(self, hits.slice(0, count));
     const messages = records.toReversed().flatMap((record) => messageIn(self, record));
     return { name, isOpen, messages, left: Math.max(0, hits.length - count), height };
   };

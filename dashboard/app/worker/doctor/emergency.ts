@@ -1,17 +1,19 @@
 import { toHex } from '#crypto';
 import type { EmergencyReason } from '#consensus/ledger';
 import { institutionsOf } from '../institutions.ts';
-import { idOf, institutionName } from '../directory.ts';
+import { idOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
 import { emergencyLines } from '../emergencies.ts';
 import type { EmergencyLines } from '../emergencies.ts';
-import type { Step } from '../messages.ts';
+import { optionsOf } from '../call-options.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
-import { groundOf } from '../record/read.ts';
+import { groundOf, resourceIn, viewOf } from '../record/read.ts';
+import type { ReadView } from '../record/read.ts';
+import { shownText } from '../record/shown.ts';
 import { knownPatients, namesOfPatients, searchedPatient } from './known.ts';
-import { recordOf } from './shared.ts';
-import type { SharedOpened } from './shared.ts';
+import { faultsIn } from './shared.ts';
+import type { Openings } from './shared.ts';
 import { reasonText } from '../emergency-text.ts';
 import type { PersonView } from '../record/person.ts';
 
@@ -123,15 +125,17 @@ async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8A
 }
 
 /** What was laid down for an emergency: the summary, if there is one, and whatever else lies there. */
-export interface EmergencyOpened extends SharedOpened {
+export interface EmergencyOpened extends Openings {
   summary: SummaryView | null;
+  /** `read`: null for what is no FHIR resource. */
+  records: { id: string; read: ReadView | null; json: string }[];
   threshold: number;
 }
 
 /** Asks the institutions for their parts and opens what was laid down: each round leaves a receipt. */
 export async function openEmergency(context: WorkerContext, input: { id: string }): Promise<EmergencyOpened> {
   const { client } = context.signedIn();
-  const options = { signal: context.signal, onProgress: (step: Step): void => context.progress(step) };
+  const options = optionsOf(context);
   const found = await client.emergencies.find(idOf(input.id), options);
   const deposit = found && (await client.emergencies.deposit(found.patient, options));
   const opened = await client.emergencies.open(idOf(input.id), options);
@@ -145,19 +149,24 @@ export async function openEmergency(context: WorkerContext, input: { id: string 
       return view === undefined ? [] : [{ record, view }];
     })
     .toSorted((a, b) => (b.view.asOfMs ?? 0) - (a.view.asOfMs ?? 0));
+  const ground = groundOf(current, undefined);
   return {
     summary: summaries[0]?.view ?? null,
     records: current
       .filter((record) => record !== summaries[0]?.record)
-      .map((record) => recordOf(record, groundOf(current, undefined))),
+      .map((record) => {
+        const [id, resource] = [toHex(record.hit.recordId), resourceIn(record)];
+        if (resource === undefined) return { id, read: null, json: '' };
+        return { id, read: viewOf(resource, ground), json: shownText(resource) };
+      }),
+    count: current.length,
     height,
     threshold: deposit?.threshold ?? 0,
     receipts: opened.receipts.map((bytes, i) => ({
       name: `emergency-receipt-${input.id.slice(0, 16)}-${i + 1}.json`,
       bytes,
     })),
-    liars: opened.liars.map(({ node }) => institutionName(client, node)),
-    refusals: opened.refusals.map(({ node, code }) => ({ node: institutionName(client, idOf(node)), code })),
+    ...faultsIn(client, [opened]),
   };
 }
 

@@ -2,6 +2,7 @@ import { toHex } from '#crypto';
 import { mapConcurrently } from '#node/client';
 import type { PhrClient } from '#node/client';
 import { institutionName } from '../directory.ts';
+import { keepView, lastView } from '../last-view.ts';
 import { personOrNothing } from '../record/person.ts';
 import type { PersonView } from '../record/person.ts';
 import { reportAll } from '../record/report-all.ts';
@@ -65,6 +66,21 @@ const searched = new WeakMap<PhrClient, Map<string, PersonView>>();
 export const searchedPatient = (client: PhrClient, id: string): PersonView | undefined =>
   searched.get(client)?.get(id);
 
+/** Under which the names of those whom she asked for are kept, sealed: a request does not say them. */
+const ASKED = 'asked 1';
+const ASKED_MAX = 500;
+
+const askedPatients = async (client: PhrClient): Promise<[string, PersonView][]> =>
+  (await lastView(client, ASKED)) ?? [];
+
+/** Keeps the name under which she found somebody whom she asks, for her other devices and days. */
+export async function keepAsked(client: PhrClient, id: string): Promise<void> {
+  const person = searchedPatient(client, id);
+  if (person === undefined) return;
+  const others = (await askedPatients(client)).filter(([other]) => other !== id);
+  keepView(client, ASKED, [[id, person], ...others].slice(0, ASKED_MAX));
+}
+
 /** @throws ClientError `input-invalid` for no name or day */
 export async function findPatient(
   { signedIn, signal }: WorkerContext,
@@ -93,7 +109,10 @@ export async function namesOfPatients(
 ): Promise<Map<string, PersonView>> {
   const own = await patientsByName(context, ids);
   if (ids.every((id) => own.has(id))) return own;
-  const known = await knownPatients(context);
-  const found = searched.get(context.signedIn().client) ?? [];
-  return new Map([...found, ...known.map(({ id, person }) => [id, person] as const), ...own]);
+  const { client } = context.signedIn();
+  const [known, asked] = await Promise.all([knownPatients(context), askedPatients(client)]);
+  // What nobody keeps again is forgotten after a month.
+  if (asked.length > 0) keepView(client, ASKED, asked);
+  const found = searched.get(client) ?? [];
+  return new Map([...asked, ...found, ...known.map(({ id, person }) => [id, person] as const), ...own]);
 }

@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import type { GrantTerms } from '#crypto';
 import type { Grant } from '#consensus/ledger';
 import { ClientError, letterIn } from '#node/client';
-import type { CallOptions, CoveringLetter, Hit, PhrClient, SearchResult, SharedOpening } from '#node/client';
+import type { CallOptions, CoveringLetter, PhrClient } from '#node/client';
 
 /** A share as its delegate has it: one grant, or several where it was too large for one. */
 export interface Received {
@@ -79,60 +79,4 @@ async function openedOf(client: PhrClient, grant: Grant, options: CallOptions): 
     if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
     return { grant, terms: undefined, letter: letterIn([]) };
   }
-}
-
-/** A record that was found, and the grant that opens it. */
-export interface SharedFind {
-  readonly hit: Hit;
-  readonly grant: Uint8Array;
-}
-
-type Wanted = Omit<Parameters<PhrClient['sharing']['search']>[0], 'grant'>;
-
-/** Searches all parts of a share as one. */
-export async function searchParts(
-  client: PhrClient,
-  { parts }: Received,
-  wanted: Wanted,
-  options: CallOptions,
-): Promise<Pick<SearchResult, 'height' | 'complete' | 'matched'> & { finds: SharedFind[] }> {
-  const results = await Promise.all(
-    parts.map(async ({ id }) => ({
-      grant: id,
-      found: await client.sharing.search({ ...wanted, grant: id }, options),
-    })),
-  );
-  return {
-    finds: results.flatMap(({ grant, found }) => found.hits.map((hit) => ({ hit, grant }))),
-    height: Math.min(...results.map(({ found }) => found.height)),
-    complete: results.every(({ found }) => found.complete),
-    matched: results.find(({ found }) => found.matched === 'questions')?.found.matched ?? 'device',
-  };
-}
-
-export type Opening = Pick<SharedOpening, 'records' | 'accesses' | 'receipts' | 'liars' | 'refusals'>;
-export const NOTHING: Opening = { records: [], accesses: [], receipts: [], liars: [], refusals: [] };
-
-export const joined = (openings: readonly Opening[]): Opening => ({
-  records: openings.flatMap(({ records }) => records),
-  accesses: openings.flatMap(({ accesses }) => accesses),
-  receipts: openings.flatMap(({ receipts }) => receipts),
-  liars: openings.flatMap(({ liars }) => liars),
-  refusals: openings.flatMap(({ refusals }) => refusals),
-});
-
-/** Opens each record through the grant that covers it. */
-export async function openFinds(
-  client: PhrClient,
-  finds: readonly SharedFind[],
-  options: CallOptions,
-): Promise<Opening> {
-  const openings: Opening[] = [];
-  for (const group of Map.groupBy(finds, ({ grant }) => toHex(grant)).values()) {
-    const [first] = group;
-    if (first === undefined) continue;
-    const hits = group.map(({ hit }) => hit);
-    openings.push(await client.sharing.openShared({ grant: first.grant, hits }, options));
-  }
-  return joined(openings);
 }

@@ -4,7 +4,7 @@ import { ClientError, mapConcurrently } from '#node/client';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
 import { requestToMe } from '../request.ts';
-import { namesOfPatients } from './known.ts';
+import { keepAsked, namesOfPatients } from './known.ts';
 
 /** A request to see something, as either side sees it. Ids are hex. */
 export interface DoctorRequest {
@@ -45,10 +45,11 @@ export async function requests(
     context,
     all.map(({ request }) => toHex(request.patient)),
   );
-  const lines = await mapConcurrently(all, async (each) => ({
-    ...(await lineOf(context, each)),
-    patientName: patients.get(toHex(each.request.patient))?.name ?? '',
-  }));
+  const lines = await mapConcurrently(all, async (each) => {
+    const line = await lineOf(context, each);
+    const patientName = patients.get(line.patient)?.name ?? '';
+    return { ...line, patientName, otherName: line.other === line.patient ? patientName : line.otherName };
+  });
   return { lines: lines.toSorted((a, b) => b.timeMs - a.timeMs), older: toMe.older + fromMe.older };
 }
 
@@ -140,6 +141,7 @@ export async function requestAccess(
     { patient: idOf(input.patient), to: idOf(input.to), message: input.message.trim() },
     { signal: context.signal },
   );
+  await keepAsked(client, input.patient);
   return { id: toHex(request), height };
 }
 

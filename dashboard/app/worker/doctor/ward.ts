@@ -2,14 +2,12 @@ import type { Assignment } from '#consensus/ledger';
 import { ClientError } from '#node/client';
 import { idOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
-import type { Step } from '../messages.ts';
+import { optionsOf } from '../call-options.ts';
 import type { Self } from '../self.ts';
 
 /** A doctor's view of one patient whose seeds she holds. */
 export function wardOf(context: WorkerContext, patient: string): Self {
-  const { client } = context.signedIn();
-  const onProgress = (step: Step): void => context.progress(step);
-  return { client, patient: idOf(patient), options: { signal: context.signal, onProgress } };
+  return { client: context.signedIn().client, patient: idOf(patient), options: optionsOf(context) };
 }
 
 /** Assignments of the signed-in doctor, with whether her keys have come. */

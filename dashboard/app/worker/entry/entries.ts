@@ -91,7 +91,7 @@ export async function replace(
   const hit = { ...before.hit, compartment: { ...before.hit.compartment, period } };
   const version = versionOf({ hit }, resource, toHex(client.keys.id));
   const [written] = await client.records.upload({ patient, records: [version] }, options);
-  const opened = openedOf(client);
+  const opened = openedOf(self);
   if (written !== undefined)
     opened.set(toHex(before.hit.recordId), {
       ...before,

@@ -14,8 +14,8 @@ export async function writeDemographicsOnce(self: Self): Promise<void> {
   const { client, patient, options } = self;
   const { hit, nonce } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   if (hit !== undefined) return;
-  const init = { patient, categories: ['demographics'], keywords: ['type:Patient'] };
-  const { records } = await recordsOf(client, init, options);
+  const init = { categories: ['demographics'], keywords: ['type:Patient'] };
+  const { records } = await recordsOf(self, init);
   // One from before it had a name gets it with a new version.
   const before = records.find((record) => {
     const resource = resourceIn(record);

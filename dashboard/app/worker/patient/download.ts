@@ -24,8 +24,9 @@ export interface Downloaded {
  * files as Binary.
  */
 export async function downloadAll(context: WorkerContext): Promise<Downloaded> {
-  const { client, patient, options } = selfOf(context);
-  const { records: all, isComplete } = await recordsOf(client, { patient }, options);
+  const self = selfOf(context);
+  const { client, patient, options } = self;
+  const { records: all, isComplete } = await recordsOf(self, {});
   const attached = await openAttached(client.files, { patient, records: all }, options);
   const files = inlineOf(attached.found);
   const parts: BlobPart[] = [];

@@ -72,9 +72,9 @@ async function seesAll(self: Self, contents: readonly string[]): Promise<boolean
   return contents.every((one) => seen.has(one) || one.startsWith('{"resourceType":"Patient"'));
 }
 
-export async function summaryOnRecord({ client, patient, options }: Self): Promise<OpenedRecord | undefined> {
-  const init = { patient, categories: ['emergency'], months: ['all'], keywords: [KEYWORD] };
-  const { records } = await recordsOf(client, init, options);
+export async function summaryOnRecord(self: Self): Promise<OpenedRecord | undefined> {
+  const init = { categories: ['emergency'], months: ['all'], keywords: [KEYWORD] };
+  const { records } = await recordsOf(self, init);
   return records.find(({ hit }) => hit.amendedBy === null);
 }
 

@@ -86,7 +86,7 @@ export async function undoImport(
   while (left.length > 0 && !context.signal.aborted) {
     const going = left.slice(0, ERASED_MAX);
     ({ height } = await self.client.erasure.erase(self.patient, going.map(fromHex)));
-    for (const id of going) openedOf(self.client).delete(id);
+    for (const id of going) openedOf(self).delete(id);
     left = left.slice(ERASED_MAX);
     context.progress({ what: 'erased', done: all.length - left.length, total: all.length });
   }

@@ -1,15 +1,13 @@
 import { toHex } from '#crypto';
-import type { CallOptions, Hit, OpenedRecord, PhrClient, SearchResult } from '#node/client';
+import type { Hit, OpenedRecord, PhrClient, SearchResult } from '#node/client';
 import { ClientError } from '#node/client';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#node/records';
 import type { Self } from '../self.ts';
 import { proofAt } from './proof.ts';
 import type { ProofView } from './proof.ts';
-import { resourceIn } from './read.ts';
 import { idOf } from '../directory.ts';
 
 export interface ChartInit {
-  patient: Uint8Array;
   categories?: readonly string[];
   /** Without them: a whole life. */
   months?: readonly string[];
@@ -25,10 +23,13 @@ export interface ChartInit {
   isFirstLook?: boolean;
 }
 
+export type Found = Pick<SearchResult, 'hits' | 'height' | 'complete' | 'matched'>;
+
 /** Opened once in the life of a sign-in: a record never changes, and the keys go with the worker. */
 const opened = new WeakMap<PhrClient, Map<string, OpenedRecord>>();
 
-export function openedOf(client: PhrClient): Map<string, OpenedRecord> {
+export function openedOf({ client, share }: Self): Map<string, OpenedRecord> {
+  if (share !== undefined) return share.opened;
   const mine = opened.get(client) ?? new Map<string, OpenedRecord>();
   opened.set(client, mine);
   return mine;
@@ -46,37 +47,23 @@ export function recentMonths(count: number, nowMs: number): string[] {
 
 /** Finds with proofs, and opens what is new. */
 export async function recordsOf(
-  client: PhrClient,
+  self: Self,
   init: ChartInit,
-  options: CallOptions,
 ): Promise<{ records: OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
-  const found = await hitsOf(client, init, options);
-  const records = await openMeant(client, { ...init, hits: found.hits }, options);
-  return { records, proof: await proofAt(client, found.height, options), isComplete: found.complete };
-}
-
-/** Opens hits, and leaves out those that a search for a range found beside it. */
-export async function openMeant(
-  client: PhrClient,
-  { hits, keywords = [] }: { hits: readonly Hit[]; keywords?: readonly string[] },
-  options: CallOptions,
-): Promise<OpenedRecord[]> {
-  const opened = await openAll(client, hits, options);
-  if (keywords.length === 0) return opened;
-  const { isInRangesOf } = await import('./ranges.ts');
-  return opened.filter((record) => isInRangesOf(keywords, resourceIn(record)));
+  const { hits, height, complete } = await hitsOf(self, init);
+  const records = await openAll(self, hits);
+  return { records, proof: await proofAt(self.client, height, self.options), isComplete: complete };
 }
 
 /** Opens what was not opened before. */
-export async function openAll(
-  client: PhrClient,
-  hits: readonly Hit[],
-  options: CallOptions,
-): Promise<OpenedRecord[]> {
-  const cache = openedOf(client);
+export async function openAll(self: Self, hits: readonly Hit[]): Promise<OpenedRecord[]> {
+  const { client, share, options } = self;
+  const cache = openedOf(self);
   const fresh = hits.filter(({ recordId }) => !cache.has(toHex(recordId)));
-  for (const record of await client.records.openAll(fresh, options))
-    cache.set(toHex(record.hit.recordId), record);
+  if (share !== undefined) await share.open(fresh, options);
+  else
+    for (const record of await client.records.openAll(fresh, options))
+      cache.set(toHex(record.hit.recordId), record);
   return hits.flatMap((hit) => {
     const known = cache.get(toHex(hit.recordId));
     if (known === undefined) return [];
@@ -88,16 +75,13 @@ export async function openAll(
 }
 
 /** Finds with proofs, and opens nothing. */
-export async function hitsOf(
-  client: PhrClient,
-  init: ChartInit,
-  options: CallOptions,
-): Promise<Pick<SearchResult, 'hits' | 'height' | 'complete' | 'matched'>> {
+export async function hitsOf({ client, patient, share, options }: Self, init: ChartInit): Promise<Found> {
   const { keywords = ['*'], categories = CATEGORIES } = init;
   try {
-    return await client.records.search({ ...init, categories, keywords }, options);
+    return await (share?.search({ ...init, keywords }, options) ??
+      client.records.search({ ...init, patient, categories, keywords }, options));
   } catch (error) {
-    // Nothing was ever written in these categories: there are no keys for them yet.
+    // Nothing was ever written in these categories, so that there are no keys yet; or they are not shared.
     if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
     const { height } = await client.head(options);
     return { hits: [], height, complete: true, matched: 'device' };
@@ -105,16 +89,15 @@ export async function hitsOf(
 }
 
 /** One record of the patient, opened; from this sign-in's memory when it was opened before. */
-export async function recordById({ client, patient, options }: Self, id: string): Promise<OpenedRecord> {
-  const known = openedOf(client).get(id);
+export async function recordById(self: Self, id: string): Promise<OpenedRecord> {
+  const known = openedOf(self).get(id);
   if (known !== undefined) return known;
   idOf(id);
   // Which compartment it lies in is not on the ledger: it is found among all.
-  const found = await client.records.search({ patient, categories: CATEGORIES, keywords: '*' }, options);
+  const { hits } = await hitsOf(self, {});
   const [opened] = await openAll(
-    client,
-    found.hits.filter(({ recordId }) => toHex(recordId) === id),
-    options,
+    self,
+    hits.filter(({ recordId }) => toHex(recordId) === id),
   );
   if (opened === undefined) throw new ClientError('not-found', { what: 'record' });
   return opened;

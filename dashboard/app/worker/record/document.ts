@@ -28,6 +28,8 @@ export interface RecordView {
   read: ReadView | null;
   writer: string;
   writerName: string;
+  /** Empty for somebody unknown. */
+  writerRole: string;
   isOwn: boolean;
   height: number;
   anchoredMs: number;
@@ -74,7 +76,8 @@ export async function recordView(self: Self, opened: OpenedRecord): Promise<Reco
   const json = mediaType.includes('json') ? parseJson(resource) : undefined;
   const writer = toHex(hit.writer);
   const resourceHere = resourceIn(opened);
-  const [names, proof, { banner }, attachments] = await Promise.all([
+  const [author, names, proof, { banner }, attachments] = await Promise.all([
+    self.client.people.find(hit.writer, self.options),
     namesOf(self.client, [writer], self.options),
     proofAt(self.client, hit.height, self.options),
     holdsFor(self),
@@ -91,6 +94,7 @@ export async function recordView(self: Self, opened: OpenedRecord): Promise<Reco
     read: resourceHere === undefined ? null : viewOf(resourceHere, ground, hit.amendedBy !== null),
     writer,
     writerName: names.get(writer) || (writer === toHex(hit.patient) ? banner.name : ''),
+    writerRole: author?.role ?? '',
     isOwn: writer === toHex(self.client.keys.id),
     height: hit.height,
     anchoredMs: hit.timeMs,
@@ -109,7 +113,7 @@ export async function recordView(self: Self, opened: OpenedRecord): Promise<Reco
             category: hit.compartment.category,
             month: hit.compartment.period,
             patient: toHex(hit.patient),
-            grant: '',
+            grant: self.share?.grantOf(hit) ?? '',
           }),
     proof,
   };
@@ -143,8 +147,7 @@ async function attached(self: Self, { hit }: OpenedRecord, file: JsonObject): Pr
   if (name === undefined || name.startsWith('urn:')) return [];
   const { category, period } = hit.compartment;
   const months = [...new Set([period, PERIOD_ALL])];
-  const init = { patient: self.patient, categories: [category], months, keywords: ['type:Binary'] };
-  const { records } = await recordsOf(self.client, init, self.options);
+  const { records } = await recordsOf(self, { categories: [category], months, keywords: ['type:Binary'] });
   const binary = records.map((each) => resourceIn(each)).find((each) => each?.['id'] === name);
   return binary === undefined ? [] : binaryOf(binary, title);
 }

@@ -62,9 +62,7 @@ const PLACES = CATEGORIES.filter((category) => !['administrative', 'emergency'].
 
 /** Everything of a whole life that may hold today, opened. */
 export async function holdingRecords(self: Self) {
-  const { client, patient, options } = self;
-  const init = { patient, categories: PLACES, anyOf: HOLDING_KEYWORDS, isByPeople: true };
-  return await recordsOf(client, init, options);
+  return await recordsOf(self, { categories: PLACES, anyOf: HOLDING_KEYWORDS, isByPeople: true });
 }
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */
@@ -77,20 +75,22 @@ export async function ownerOf(self: Self, records: readonly OpenedRecord[]): Pro
 
 /** What one record is read with: everything of this patient that was opened in this sign-in. */
 export async function groundFor(self: Self, records: readonly OpenedRecord[]): Promise<RecordContext> {
-  const { client, patient } = self;
-  const byId = new Map([...openedOf(client)].filter(([, { hit }]) => equalBytes(hit.patient, patient)));
+  const { patient } = self;
+  const byId = new Map([...openedOf(self)].filter(([, { hit }]) => equalBytes(hit.patient, patient)));
   for (const record of records) byId.set(toHex(record.hit.recordId), record);
   const all = [...byId.values()];
   return groundOf(all, await ownerOf(self, all));
 }
 
-/** Of the record of a patient whose seeds the reader holds. */
+/** As far as the reader may open it. */
 export async function holdsFor(self: Self): Promise<HoldsView> {
   try {
     const { records, proof, isComplete } = await holdingRecords(self);
     const ground = groundOf(records, await ownerOf(self, records));
-    const { banner, sections } = holdsIn(ground, records, isComplete ? null : 'unread');
-    return { banner, sections, proof };
+    // A share never reaches over a whole life: that it holds nothing does not say that there is nothing.
+    const gap = self.share === undefined ? null : 'unshared';
+    const { banner, sections } = holdsIn(ground, records, isComplete ? gap : 'unread');
+    return { banner: self.share?.named(banner) ?? banner, sections, proof };
   } catch (error) {
     if (!(error instanceof ClientError) || self.options.signal.aborted) throw error;
     // A page is worth more without it than not at all, as long as it says so.

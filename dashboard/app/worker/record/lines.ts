@@ -12,12 +12,14 @@ import {
 import type { RecordContext, Resource } from '#node/records';
 import { namesOf } from '../directory.ts';
 import type { Self } from '../self.ts';
-import { hitsOf, openedOf, openMeant } from './chart.ts';
+import { hitsOf, openAll, openedOf } from './chart.ts';
 import { groundFor, holdsFor } from './holding.ts';
 import type { BannerView } from './holding.ts';
 import { proofAt } from './proof.ts';
 import type { ProofView } from './proof.ts';
 import { resourceIn, viewOf } from './read.ts';
+import { reportingLater } from './report-all.ts';
+import type { Similar } from './search.ts';
 import type { ResultView } from './results.ts';
 import type { ReadView } from './read.ts';
 
@@ -57,6 +59,8 @@ export interface Chart {
   isComplete: boolean;
   /** The words were looked for by questions to the institution, which saw what matches. */
   wasAsked: boolean;
+  /** Null unless a word stands nowhere as it was typed. */
+  similar: Similar | null;
 }
 
 /** What to list of a whole life. */
@@ -78,16 +82,16 @@ export async function chartOf(
   { categories = [], keywords = [], count }: ListInput,
   onPart?: (chart: Chart) => void,
 ): Promise<Chart> {
-  const { client, patient, options } = self;
-  const init = {
-    patient,
-    ...(categories.length === 0 ? {} : { categories }),
-    ...(keywords.length === 0 ? {} : { keywords }),
-  };
-  const found = await hitsOf(client, init, options);
+  const { client, options } = self;
+  const init = categories.length === 0 ? {} : { categories };
+  const { similar, ...found } =
+    keywords.length === 0
+      ? { ...(await hitsOf(self, init)), similar: null }
+      : await (await import('./search.ts')).searchFor(self, init, keywords);
   const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
   const hits = newestMonths(found.hits, wanted);
   const frame = {
+    similar,
     left: found.hits.length - hits.length,
     proof: await proofAt(client, found.height, options),
     isComplete: found.complete,
@@ -105,7 +109,7 @@ export async function chartOf(
     };
   };
   const records: OpenedRecord[] = [];
-  const parts = partsOf(hits, openedOf(client));
+  const parts = partsOf(hits, openedOf(self));
   let banner: BannerView | null = null;
   let coming = hits.length;
   for (const part of parts) {
@@ -113,12 +117,21 @@ export async function chartOf(
     if (part !== parts[0]) banner ??= (await holdsFor(self)).banner;
     coming -= part.length;
     // The last one says for all of them who looked.
-    const how = coming === 0 ? options : ({ ...options, reports: 'later' } as const);
-    records.push(...(await openMeant(client, { hits: part, keywords }, how)));
+    records.push(...(await openMeant(coming === 0 ? self : reportingLater(self), part, keywords)));
     if (coming > 0 && onPart !== undefined) onPart({ ...frame, banner, ...(await listOf()), coming });
   }
   banner ??= (await holdsFor(self)).banner;
   return { ...frame, banner, ...(await listOf()), coming };
+}
+
+/** Opens hits, and leaves out those that a search for a range or a day found beside it. */
+export async function openMeant(
+  self: Self,
+  hits: readonly Hit[],
+  keywords: readonly string[],
+): Promise<OpenedRecord[]> {
+  const opened = await openAll(self, hits);
+  return keywords.length === 0 ? opened : (await import('./search.ts')).meantAmong(opened, keywords);
 }
 
 /** Opened one after the other: a few that are there at once, then as many as one line on the ledger names. */

@@ -1,9 +1,9 @@
 import type { Self } from '../self.ts';
-import { hitsOf, openMeant, recentMonths } from './chart.ts';
+import { hitsOf, recentMonths } from './chart.ts';
 import { groundFor } from './holding.ts';
-import { linesOf } from './lines.ts';
+import { linesOf, openMeant } from './lines.ts';
 import type { ListInput, RecordLine } from './lines.ts';
-import { reportAll } from './report-all.ts';
+import { reportAll, reportingLater } from './report-all.ts';
 
 const MONTHS = 3;
 /** As long as two of the months are at least: nothing of this one was anchored before. */
@@ -14,25 +14,22 @@ const SINCE_MS = 62 * 24 * 3_600_000;
  * not all that there is, whatever they are.
  */
 export async function newestOf(
-  self: Self,
+  reader: Self,
   { categories = [], keywords = [], count }: ListInput,
 ): Promise<RecordLine[]> {
-  const { client, patient } = self;
-  // They do not wait for the line that says who looked.
-  const options = { ...self.options, reports: 'later' } as const;
+  const self = reportingLater(reader);
   const nowMs = Date.now();
   const init = {
-    patient,
     ...(categories.length === 0 ? {} : { categories }),
     ...(keywords.length === 0 ? {} : { keywords }),
     sinceMs: nowMs - SINCE_MS,
     isFirstLook: true,
     isByPeople: true,
   };
-  const found = await hitsOf(client, init, options);
+  const found = await hitsOf(self, init);
   const months = recentMonths(MONTHS, nowMs);
   const hits = found.hits.filter(({ compartment }) => months.includes(compartment.period)).slice(0, count);
-  const records = await openMeant(client, { hits, keywords }, options);
-  void reportAll(client);
+  const records = await openMeant(self, hits, keywords);
+  void reportAll(self.client);
   return linesOf(self, records, await groundFor(self, records));
 }

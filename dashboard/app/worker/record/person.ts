@@ -5,6 +5,7 @@ import { bannerOf } from '#node/records';
 import type { Self } from '../self.ts';
 import { hitsOf } from './chart.ts';
 import { ownerOf } from './holding.ts';
+import type { BannerView } from './holding.ts';
 import { OWNER_RECORD } from './owner.ts';
 import { groundOf } from './read.ts';
 
@@ -23,8 +24,8 @@ const known = new WeakMap<PhrClient, Map<string, PersonView>>();
 export async function personFor(self: Self): Promise<PersonView> {
   const { client, patient, options } = self;
   const { hit } = await client.records.named({ patient, ...OWNER_RECORD }, options);
-  const init = { patient, categories: ['demographics'], keywords: ['type:Patient'], isByPeople: true };
-  const hits = hit === undefined ? (await hitsOf(client, init, options)).hits : [hit];
+  const init = { categories: ['demographics'], keywords: ['type:Patient'], isByPeople: true };
+  const hits = hit === undefined ? (await hitsOf(self, init)).hits : [hit];
   const people = known.get(client) ?? new Map<string, PersonView>();
   known.set(client, people);
   const name = hits.map(({ header }) => header.toString()).join();
@@ -35,6 +36,12 @@ export async function personFor(self: Self): Promise<PersonView> {
     (JSON.parse(new TextDecoder().decode(await client.records.digest(hits, read, options))) as PersonView);
   people.set(name, person);
   return person;
+}
+
+/** Of somebody of whom nothing else is known yet. */
+export function bannerFor({ name, born }: PersonView): BannerView {
+  const known = { resourceType: 'Patient', ...(born === '' ? {} : { birthDate: born }) };
+  return { ...bannerOf(groundOf([], known)), name, gap: 'coming' };
 }
 
 export const UNNAMED: PersonView = { name: '', born: '' };

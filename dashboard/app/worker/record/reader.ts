@@ -1,40 +1,65 @@
 import type { WorkerContext } from '../context.ts';
-import { recordById } from './chart.ts';
+import { recentMonths, recordById, recordsOf } from './chart.ts';
 import { nodeViewOf, recordView } from './document.ts';
 import type { NodeView, RecordView } from './document.ts';
+import { groundFor, holdsFor } from './holding.ts';
+import type { HoldsView } from './holding.ts';
 import { keepSummary } from './keep-summary.ts';
 import { chartOf } from './lines.ts';
 import type { Chart, ListInput, RecordLine } from './lines.ts';
 import { newestOf } from './newest.ts';
+import { vitals } from './reading.ts';
+import type { VitalsView } from './reading.ts';
+import { resultViews } from './results.ts';
+import type { ResultView } from './results.ts';
 import { seriesFor } from './series.ts';
 import type { SeriesPage } from './series.ts';
-import { isDoctor, ownerFor } from './whose.ts';
+import { readerFor } from './whose.ts';
 import type { RecordPlace, Whose } from './whose.ts';
 
+/** Who it is, and the key information. */
+export async function holds(context: WorkerContext, whose: Whose): Promise<HoldsView> {
+  const self = await readerFor(context, whose);
+  const view = await holdsFor(self);
+  if (self.share === undefined) keepSummary(self);
+  return view;
+}
+
+const LATEST_MONTHS = 2;
+
+/** The newest value of every sign and test of the last months. */
+export async function latest(
+  context: WorkerContext,
+  whose: Whose,
+): Promise<VitalsView & { results: ResultView[] }> {
+  const self = await readerFor(context, whose);
+  const measured = await vitals(self, LATEST_MONTHS);
+  const months = recentMonths(LATEST_MONTHS, self.share?.newestMs ?? Date.now());
+  const { records } = await recordsOf(self, { categories: ['laboratory'], months });
+  return { ...measured, results: resultViews(records, await groundFor(self, records)) };
+}
+
 export async function list(context: WorkerContext, input: Whose & ListInput): Promise<Chart> {
-  const self = await ownerFor(context, input.patient);
-  // Her own home and a doctor's head of the record have done so.
-  if (input.patient !== '' && !isDoctor(context)) keepSummary(self);
-  return chartOf(self, input, context.part);
+  return chartOf(await readerFor(context, input), input, context.part);
 }
 
 export async function newest(context: WorkerContext, input: Whose & ListInput): Promise<RecordLine[]> {
-  return newestOf(await ownerFor(context, input.patient), input);
+  return newestOf(await readerFor(context, input), input);
 }
 
 export async function series(
   context: WorkerContext,
   input: Whose & { code: string; months: number },
 ): Promise<SeriesPage> {
-  return seriesFor(await ownerFor(context, input.patient), input);
+  return seriesFor(await readerFor(context, input), input);
 }
 
-export async function open(context: WorkerContext, { patient, record }: RecordPlace): Promise<RecordView> {
-  const self = await ownerFor(context, patient);
-  return recordView(self, await recordById(self, record));
+export async function open(context: WorkerContext, place: RecordPlace): Promise<RecordView> {
+  const self = await readerFor(context, place);
+  return recordView(self, await recordById(self, place.record));
 }
 
-export async function nodeView(context: WorkerContext, { patient, record }: RecordPlace): Promise<NodeView> {
-  const self = await ownerFor(context, patient);
-  return nodeViewOf(self, await recordById(self, record));
+export async function nodeView(context: WorkerContext, place: RecordPlace): Promise<NodeView> {
+  const self = await readerFor(context, place);
+  return nodeViewOf(self, await recordById(self, place.record));
 }

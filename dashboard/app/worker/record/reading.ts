@@ -8,6 +8,8 @@ import type { HoldsView } from './holding.ts';
 import { keptPage } from './kept-page.ts';
 import { resourceIn } from './read.ts';
 import type { ProofView } from './proof.ts';
+import type { WorkerContext } from '../context.ts';
+import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
 
 /** The newest value of one sign, or of both parts of one blood pressure. */
@@ -40,29 +42,32 @@ export interface VitalsView {
 }
 
 /**
- * The key information of the signed-in patient; her emergency summary says the same from then on. `show` gets at once what it
+ * The key information of the signed-in patient; her emergency summary says the same from then on. The page gets at once what it
  * said last, or who she is.
  */
-export async function ownHolds(self: Self, show: (view: HoldsView) => void): Promise<HoldsView> {
+export async function ownHolds(context: WorkerContext): Promise<HoldsView> {
+  const self = selfOf(context);
   const view = await keptPage(
     self,
     HOLDS,
     () => holdsFor(self),
-    async (last) => show(last === undefined ? await whoFor(self) : stillRead(last)),
+    async (last) => context.part(last === undefined ? await whoFor(self) : stillRead(last)),
   );
   // Behind what she looks at: nobody waits for its code either.
   void import('./keep-summary.ts').then(({ keepSummary }) => keepSummary(self));
   return view;
 }
 
-/** The newest values of the last two months, `show` as they were last. */
-export const ownVitals = (self: Self, show: (view: VitalsView) => void): Promise<VitalsView> =>
-  keptPage(
+/** The newest values of the last two months, at first as they were last. */
+export function ownVitals(context: WorkerContext): Promise<VitalsView> {
+  const self = selfOf(context);
+  return keptPage(
     self,
     VITALS,
     () => vitals(self, 2),
-    (last) => last && show(last),
+    (last) => last && context.part(last),
   );
+}
 
 export async function vitals(self: Self, months: number): Promise<VitalsView> {
   const { series: all, proof } = await seriesOfSelf(self, months);
@@ -71,10 +76,9 @@ export async function vitals(self: Self, months: number): Promise<VitalsView> {
 
 /** `months`: how far back; 0 for a whole life. */
 export async function seriesOfSelf(self: Self, months: number) {
-  const { client, patient, options } = self;
-  const span = months === 0 ? {} : { months: recentMonths(Math.max(1, Math.trunc(months)), Date.now()) };
-  const init = { patient, categories: VITAL_CATEGORIES, ...span };
-  const { records, proof, isComplete } = await recordsOf(client, init, options);
+  const newestMs = self.share?.newestMs ?? Date.now();
+  const span = months === 0 ? {} : { months: recentMonths(Math.max(1, Math.trunc(months)), newestMs) };
+  const { records, proof, isComplete } = await recordsOf(self, { categories: VITAL_CATEGORIES, ...span });
   const ground = await groundFor(self, records);
   return { series: seriesOf(records.map(seriesRecord), ground), proof, isComplete };
 }

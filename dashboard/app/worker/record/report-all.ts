@@ -1,5 +1,12 @@
 import { ledgerRefusalOf } from '#node/client';
 import type { PhrClient } from '#node/client';
+import type { Self } from '../self.ts';
+
+/** For what does not wait for the line that says who looked. */
+export const reportingLater = (self: Self): Self => ({
+  ...self,
+  options: { ...self.options, reports: 'later' },
+});
 
 /** Says on the ledger what was looked at, while the person reads. What is not taken now goes with the next report. */
 export async function reportAll(client: PhrClient): Promise<void> {

@@ -7,8 +7,8 @@ import { plotOfResult } from './series.ts';
 import type { SeriesView } from './series.ts';
 import { recordById, recordsOf } from './chart.ts';
 import { groundFor } from './holding.ts';
-import { reportAll } from './report-all.ts';
-import { ownerFor } from './whose.ts';
+import { reportAll, reportingLater } from './report-all.ts';
+import { readerFor } from './whose.ts';
 import type { RecordPlace } from './whose.ts';
 
 /** The newest result of a test, and those before it. */
@@ -51,8 +51,7 @@ export interface CourseView {
 
 /** Every result of the tests that stand in one record. */
 export async function courseOf(context: WorkerContext, input: RecordPlace): Promise<CourseView> {
-  const self = await ownerFor(context, input.patient);
-  const { client, patient } = self;
+  const self = await readerFor(context, input);
   const opened = await recordById(self, input.record);
   const [one, ground] = [[seriesRecord(opened)], await groundFor(self, [opened])];
   const [sign] = seriesOf(one, ground);
@@ -61,8 +60,8 @@ export async function courseOf(context: WorkerContext, input: RecordPlace): Prom
   if (tests.length === 0) return view;
   const anyOf = [...new Set(tests.map(({ keyword }) => keyword))];
   // Nobody waits for the line that says who looked.
-  const found = await recordsOf(client, { patient, anyOf }, { ...self.options, reports: 'later' });
-  void reportAll(client);
+  const found = await recordsOf(reportingLater(self), { anyOf });
+  void reportAll(self.client);
   const keys = new Set(tests.map(({ key }) => key));
   const all = resultsOf(found.records.map(seriesRecord), await groundFor(self, found.records));
   const repeated = all.filter(({ key, readings }) => keys.has(key) && readings.length > 1);

@@ -60,11 +60,13 @@ export async function seriesFor(self: Self, input: { code: string; months: numbe
     holdsFor(self),
     seriesOfSelf(self, input.months),
   ]);
-  const now = new Date();
+  const last = new Date(self.share?.newestMs ?? Date.now());
   const fromMs =
-    input.months === 0 ? undefined : Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - input.months + 1, 1);
+    input.months === 0
+      ? undefined
+      : Date.UTC(last.getUTCFullYear(), last.getUTCMonth() - input.months + 1, 1);
   const wanted = PRESSURES.includes(input.code) ? PRESSURE : input.code;
-  const found = plotsOf(all, { ...(fromMs === undefined ? {} : { fromMs }), toMs: now.getTime() });
+  const found = plotsOf(all, { ...(fromMs === undefined ? {} : { fromMs }), toMs: Date.now() });
   return {
     banner,
     found: found.filter(({ code }) => wanted === 'all' || code === wanted),

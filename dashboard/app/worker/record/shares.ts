@@ -59,9 +59,9 @@ export interface Terms {
 }
 
 /** Copies of the terms that this app put into the patient's own record when she signed. */
-export async function termsOnRecord({ client, patient, options }: Self): Promise<Map<string, Terms>> {
-  const init = { patient, categories: [CONSENT_CATEGORY], months: ['all'], keywords: ['type:Consent'] };
-  const { records } = await recordsOf(client, init, options);
+export async function termsOnRecord(self: Self): Promise<Map<string, Terms>> {
+  const init = { categories: [CONSENT_CATEGORY], months: ['all'], keywords: ['type:Consent'] };
+  const { records } = await recordsOf(self, init);
   const found = new Map<string, Terms>();
   for (const { resource } of records) {
     const json = parseJson(resource);

@@ -8,6 +8,8 @@ import type { Self } from '../self.ts';
 /** Whose record it is, in hex; empty for the reader's own. */
 export interface Whose {
   patient: string;
+  /** The share under which it is read, which says whose it is. */
+  grant?: string;
 }
 
 export interface RecordPlace extends Whose {
@@ -16,6 +18,12 @@ export interface RecordPlace extends Whose {
 }
 
 export const isDoctor = (context: WorkerContext): boolean => context.signedIn().person.role === 'doctor';
+
+/** As `ownerFor`, to read alone: a colleague with a share may too. */
+export async function readerFor(context: WorkerContext, { patient, grant }: Whose): Promise<Self> {
+  if (grant === undefined) return ownerFor(context, patient);
+  return (await import('./share-reader.ts')).underShare(context, grant);
+}
 
 /** @throws ClientError `no-access` unless the reader is the patient, a guardian or a doctor in charge */
 export async function ownerFor(context: WorkerContext, patient: string): Promise<Self> {

@@ -124,6 +124,9 @@ export const words: Translation<typeof en> = {
   'doctor.search.none.text': 'هذا مثبت للسجل كله. لا يُعثر إلا على الكلمات الكاملة: جرّب صيغة أخرى من الكلمة.',
   'doctor.search.what-nodes-saw':
     'قورنت الكلمات على هذا الجهاز. ولصفوف الأجهزة الطويلة وحدها قارنتها مؤسسة وهي معمّاة. يرى المريض أنك فتحت ما وُجد.',
+  'doctor.search.seen':
+    'تُقارن الكلمات على هذا الجهاز؛ وفي السلاسل الطويلة للأجهزة الملبوسة فقط تقارنها مؤسسة وهي مشفرة. الكلمة التي لا ترد في أي مكان تفتح أحدث السجلات بحثا عن كلمات مشابهة. يرى المريض ما فتحته.',
+  'doctor.search.seen.shared': 'يرى المريض أنك بحثت وما فتحته، لا ما بحثت عنه.',
   'doctor.note.title': 'إضافة ملاحظة',
   'doctor.note.lead': 'لا يقرؤها إلا المريض وأطباؤه المعالجون.',
   'doctor.note.name': 'العنوان',
@@ -192,7 +195,7 @@ export const words: Translation<typeof en> = {
   'doctor.delegate.before.sees': 'يرى المريض المشاركة، وسطرا عن كل فتح.',
   'doctor.delegate.done': 'تمت المشاركة',
   'doctor.shared.title': 'شورك معي',
-  'doctor.shared.lead': 'سجلات مرضى الآخرين التي يجوز لك فتحها، وبأي شرط.',
+  'doctor.shared.lead': 'سجلات مرضى غيرك. الضغط على الاسم يفتح ما شورك معك، ويرى المريض أنك فتحته.',
   'doctor.shared.none': 'لا شيء مشارك معك',
   'doctor.shared.none.text': 'يستطيع مريض، أو الطبيب المعالج له، مشاركة جزء من سجل.',
   'doctor.shared.by': 'من',
@@ -200,7 +203,7 @@ export const words: Translation<typeof en> = {
   'doctor.granted.title': 'بيانات المريض المطلوبة',
   'doctor.granted.lead': 'يرى المريض كل مرة تفتح فيها شيئا.',
   'doctor.granted.answer': 'وسيلة الاتصال',
-  'doctor.granted.from': 'شاركها',
+  'doctor.granted.from': 'مشاركة من {name}، {home}',
   'doctor.granted.message': 'رسالة من {name}',
   'doctor.granted.until': 'حتى',
   'doctor.granted.sheet': 'فُتح بمشاركة من',
@@ -230,6 +233,7 @@ export const words: Translation<typeof en> = {
   },
   'doctor.granted.line': 'يرى المريض اسمك والسجلات التي تفتحها.',
   'doctor.granted.opening': 'جار فتح السجلات',
+  'doctor.granted.reply': 'ردّك',
   'doctor.opened.title': {
     one: 'فُتح سجل واحد',
     two: 'فُتح سجلان',

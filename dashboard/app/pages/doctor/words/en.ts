@@ -95,6 +95,10 @@ export const words = {
     'This is proven for the whole record. Only whole words are found: try another form, “hypertensive” for “hypertension”.',
   'doctor.search.what-nodes-saw':
     'The words were compared on this device. Only for long rows of a wearable an institution compared them, scrambled. The patient sees that you opened what was found.',
+  'doctor.search.seen':
+    'Words are compared on this device; only for long rows of a wearable an institution compares them, scrambled. A word that stands nowhere opens the newest records for similar ones. The patient sees what you opened.',
+  'doctor.search.seen.shared':
+    'The patient sees that you searched and what you opened, not what you looked for.',
   'doctor.note.title': 'Add a note',
   'doctor.note.lead': 'Only the patient and their doctors can read it.',
   'doctor.note.name': 'Title',
@@ -168,7 +172,8 @@ export const words = {
   'doctor.delegate.before.sees': 'The patient sees the share, and a line for every opening.',
   'doctor.delegate.done': 'It is shared',
   'doctor.shared.title': 'Shared with me',
-  'doctor.shared.lead': 'Records of patients of others that you may open, and under which condition.',
+  'doctor.shared.lead':
+    'Records of patients of others. A name opens what is shared, and the patient sees that you did.',
   'doctor.shared.none': 'Nothing is shared with you',
   'doctor.shared.none.text': 'A patient, or their doctor, can share a part of a record.',
   'doctor.shared.by': 'from',
@@ -176,7 +181,7 @@ export const words = {
   'doctor.granted.title': 'Requested patient data',
   'doctor.granted.lead': 'The patient sees each time that you open something.',
   'doctor.granted.answer': 'Contact',
-  'doctor.granted.from': 'Shared by',
+  'doctor.granted.from': 'Shared by {name}, {home}',
   'doctor.granted.message': 'Message from {name}',
   'doctor.granted.until': 'until',
   'doctor.granted.sheet': 'Opened under a share from',
@@ -196,6 +201,7 @@ export const words = {
   'doctor.granted.open': { one: 'Open it', other: 'Open {count} records' },
   'doctor.granted.line': 'The patient sees your name, and which records you open.',
   'doctor.granted.opening': 'opening the records',
+  'doctor.granted.reply': 'Your answer',
   'doctor.opened.title': { one: '{count} record was opened', other: '{count} records were opened' },
   'doctor.opened.nothing': 'Nothing lies there. This does not mean that there is nothing to know.',
   'doctor.opened.emergency':

@@ -98,4 +98,6 @@ export const importWords = {
   'patient.import.reject.file-unknown': 'ملف أو ورقة لا تُقرأ هنا',
   'patient.import.reject.other-person': 'عن شخص آخر',
   'patient.import.reject.no-rows': 'عناوين بلا صفوف',
+  'patient.import.unnamed': 'شخص لا يرد اسمه في الملف',
+  'patient.import.unnamed.one': 'شخص بلا اسم، علامته «{id}»',
 };

@@ -98,4 +98,6 @@ export const importWords = {
   'patient.import.reject.file-unknown': REJECT_TEXTS['file-unknown'],
   'patient.import.reject.other-person': REJECT_TEXTS['other-person'],
   'patient.import.reject.no-rows': REJECT_TEXTS['no-rows'],
+  'patient.import.unnamed': 'somebody whose name is not in the file',
+  'patient.import.unnamed.one': 'somebody without a name, marked “{id}”',
 };

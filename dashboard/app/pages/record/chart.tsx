@@ -1,0 +1,81 @@
+import './record.css';
+import type { ComponentChildren } from 'preact';
+import { PatientBanner, ProofLine, Tabs } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { HoldsView } from '../../worker/record/holding.ts';
+import { categoryName } from '../../words/clinical/names.ts';
+import { t } from '../../words/translate.ts';
+import { Appointments } from '../parts/appointments.tsx';
+import { Holds } from '../parts/holds.tsx';
+import { Newest, useLongReading } from '../parts/newest.tsx';
+import { Results } from '../parts/results.tsx';
+import { LISTED } from './lines.tsx';
+import type { Place } from './place.ts';
+import { Listed, RecordList } from './record-list.tsx';
+import { RecordReady } from './record-ready.tsx';
+import { Vitals } from './vitals.tsx';
+
+/** Somebody's record, the same for her doctor, her guardian and a colleague with a share. */
+export function RecordChart(props: {
+  place: Place;
+  /** All that the reader may open, where that is not all. */
+  categories?: readonly string[];
+  /** Further tabs. */
+  tabs?: Parameters<typeof Tabs>[0]['tabs'];
+  /** Stands there while the record is being read. */
+  children?: ComponentChildren;
+}) {
+  const { place, categories, tabs = [] } = props;
+  const state = useCall('record.holds', place.whose);
+  const isLong = useLongReading(state);
+  const kind = (category: string) =>
+    categories?.includes(category) === false
+      ? []
+      : [{ id: category, label: categoryName(category), content: () => <Listed {...{ place, category }} /> }];
+  const timeline = () => <RecordList place={place} categories={categories} />;
+  return (
+    <>
+      {state.kind === 'loading' ? props.children : null}
+      <RecordReady state={state} place={place}>
+        {(holds) => (
+          <>
+            <PatientBanner banner={holds.banner} />
+            <Tabs
+              label={t('record.parts')}
+              tabs={[
+                { id: 'holds', label: t('clinical.holds'), content: () => <Key {...{ place, holds }} /> },
+                ...kind('laboratory'),
+                { id: 'timeline', label: t('record.timeline'), content: timeline },
+                ...kind('document'),
+                ...tabs,
+              ]}
+            />
+          </>
+        )}
+      </RecordReady>
+      {isLong ? <Newest input={{ ...place.whose, count: LISTED }} base={place.base} /> : null}
+    </>
+  );
+}
+
+/** What holds today first; the newest values come behind it. */
+function Key({ place, holds }: { place: Place; holds: HoldsView }) {
+  const { reader, whose, base } = place;
+  const isShared = reader === 'colleague';
+  const latest = useCall('record.latest', whose);
+  return (
+    <div class="stack">
+      <Holds sections={holds.sections} gap={holds.banner.gap} base={base} isReadOnly={isShared} />
+      <RecordReady state={latest} place={place}>
+        {({ vitals, results, proof }) => (
+          <>
+            {isShared && vitals.length === 0 ? null : <Vitals vitals={vitals} base={base} />}
+            <Results results={results} base={base} />
+            {isShared ? null : <Appointments patient={whose.patient} base={base} />}
+            {holds.proof === null ? null : <ProofLine {...proof} />}
+          </>
+        )}
+      </RecordReady>
+    </div>
+  );
+}

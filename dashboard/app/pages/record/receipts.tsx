@@ -1,0 +1,76 @@
+import { Button, CommitLine, Data, DownloadButton, Notice, Time } from '../../design/index.ts';
+import { session } from '../../state/session.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { Openings, SharedGrant } from '../../worker/doctor/shared.ts';
+import { t } from '../../words/translate.ts';
+import { personText } from '../parts/names.ts';
+
+/** Who gave a share: a doctor, or the patient, whose name stands in it. */
+export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant): string =>
+  personText(issuer === patient ? person.name : issuerName, issuer);
+
+/** Below every page of a share: what was opened of it so far; on paper also under whose share, by whom and when. */
+export function ShareReceipts({ grant }: { grant: string }) {
+  const share = useCall('doctor.shared-grant', { grant });
+  const opened = useCall('doctor.shared-opened', { grant });
+  if (share.kind !== 'ready' || opened.kind !== 'ready' || opened.value.count === 0) return null;
+  const { home, threshold } = share.value;
+  const reader = session.value.kind === 'signed-in' ? session.value.person : undefined;
+  return (
+    <>
+      <div class="print-only">
+        <p>
+          {t('doctor.granted.sheet')} <Data>{issuerText(share.value)}</Data>, <Data>{home}</Data> ·{' '}
+          {t('doctor.granted.sheet.reader')} <Data>{personText(reader?.name ?? '', reader?.id ?? '')}</Data> ·{' '}
+          {t('doctor.granted.sheet.printed')} <Time atMs={Date.now()} />. {t('doctor.granted.sheet.limit')}
+        </p>
+        <p>{t('doctor.opened.block', { height: opened.value.height })}</p>
+      </div>
+      <Receipts opened={opened.value} text={t('doctor.opened.line', { threshold })} />
+    </>
+  );
+}
+
+/** How much was opened through the institutions, and what proves it. `text`: what the patient learns. */
+export function Receipts({ opened, text }: { opened: Openings; text: string }) {
+  const { count, receipts, liars, refusals, height } = opened;
+  return (
+    <Notice tone={count === 0 ? 'wait' : 'plain'} title={t('doctor.opened.title', { count })}>
+      <p>{count === 0 ? t('doctor.opened.nothing') : text}</p>
+      {refusals.length === 0 ? null : (
+        <p>
+          {t('doctor.opened.refusals')} <Data>{refusals.join(', ')}</Data>
+        </p>
+      )}
+      {liars.length === 0 ? null : (
+        <p>
+          {t('doctor.opened.liars')} <Data>{liars.join(', ')}</Data>
+        </p>
+      )}
+      {receipts.length === 0 ? null : (
+        <details class="no-print">
+          <summary>{t('doctor.opened.details')}</summary>
+          <CommitLine isSaved={false} height={height} />
+          <div class="actions">
+            {receipts.map(({ name, bytes }, i) => (
+              <DownloadButton
+                key={name}
+                kind="secondary"
+                file={() => Promise.resolve({ name, mediaType: 'application/json', bytes })}
+              >
+                {t('doctor.opened.receipt')}
+                {receipts.length > 1 ? ` (${i + 1}/${receipts.length})` : null}
+              </DownloadButton>
+            ))}
+          </div>
+        </details>
+      )}
+    </Notice>
+  );
+}
+
+export const PrintButton = () => (
+  <Button kind="secondary" onClick={() => window.print()}>
+    {t('design.print')}
+  </Button>
+);

@@ -1,0 +1,126 @@
+import './record.css';
+import { useState } from 'preact/hooks';
+import { Button, Data, Empty, ProofLine, TextField } from '../../design/index.ts';
+import { query } from '../../router/location.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { Chart } from '../../worker/record/lines.ts';
+import { t } from '../../words/translate.ts';
+import { CategoryField } from '../parts/category-field.tsx';
+import { Newest, useLongReading } from '../parts/newest.tsx';
+import { ChartBanner, Lines, LISTED } from './lines.tsx';
+import type { Place } from './place.ts';
+import { RecordReady } from './record-ready.tsx';
+
+interface ListProps {
+  place: Place;
+  /** Where the page does not say whose record it is. */
+  hasBanner?: boolean;
+}
+
+/** A record by kind and by words, newest first. `categories`: all that the reader may open; `isSearch`: nothing without words. */
+export function RecordList(
+  props: ListProps & { categories?: readonly string[] | undefined; isSearch?: boolean },
+) {
+  const { categories, isSearch = false, ...list } = props;
+  // A page that counted something leads here to see it.
+  const asked = new URLSearchParams(query.value);
+  const [category, setCategory] = useState(asked.get('category') ?? '');
+  const [words, setWords] = useState(asked.get('words') ?? '');
+  const [typed, setTyped] = useState(words);
+  const search = (event: SubmitEvent): void => {
+    event.preventDefault();
+    setWords(typed.trim());
+  };
+  const { reader } = list.place;
+  return (
+    <div class="stack">
+      <form class="filter no-print" role="search" onSubmit={search}>
+        <TextField
+          name="words"
+          label={t('record.search.words')}
+          hint={t('record.search.hint')}
+          type="search"
+          value={typed}
+          onInput={setTyped}
+          lengthMax={200}
+        />
+        <Button type="submit" kind={isSearch ? 'primary' : 'secondary'}>
+          {t('record.search.action')}
+        </Button>
+        <CategoryField value={category} onChange={setCategory} among={categories} />
+      </form>
+      {reader === 'doctor' || reader === 'colleague' ? (
+        <details class="no-print">
+          <summary>{t('doctor.search.more')}</summary>
+          <p>{t('doctor.search.codes')}</p>
+          <p>{t(reader === 'doctor' ? 'doctor.search.seen' : 'doctor.search.seen.shared')}</p>
+        </details>
+      ) : null}
+      {isSearch && words + category === '' ? null : (
+        <Listed key={`${category} ${words}`} {...list} category={category} words={words} />
+      )}
+    </div>
+  );
+}
+
+/** `category`: empty for all. */
+export function Listed(props: ListProps & { category: string; words?: string }) {
+  const { place, hasBanner = false, category, words = '' } = props;
+  const [count, setCount] = useState(LISTED);
+  const input = {
+    ...place.whose,
+    categories: category === '' ? [] : [category],
+    keywords: words === '' ? [] : [words],
+  };
+  const state = useCall('record.list', { ...input, count });
+  const isLong = useLongReading(state);
+  return (
+    <div class="stack">
+      <RecordReady state={state} place={place}>
+        {(chart) => (
+          <>
+            {hasBanner ? <ChartBanner chart={chart} /> : null}
+            {words === '' ? null : <Found chart={chart} words={words} />}
+            {chart.lines.length + chart.coming + chart.left > 0 ? (
+              <Lines
+                chart={chart}
+                base={place.base}
+                onEarlier={() => setCount(chart.lines.length + LISTED)}
+              />
+            ) : (
+              <>
+                <Empty
+                  title={t(place.reader === 'colleague' ? 'record.list.unshared' : 'record.list.empty')}
+                />
+                <ProofLine {...chart.proof} />
+              </>
+            )}
+            {chart.wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
+          </>
+        )}
+      </RecordReady>
+      {isLong ? <Newest input={{ ...input, count: LISTED }} base={place.base} /> : null}
+    </div>
+  );
+}
+
+/** How many there are, and by which words they were found where these are not those that were typed. */
+function Found({ chart: { lines, coming, left, similar }, words }: { chart: Chart; words: string }) {
+  const count = lines.filter(({ read }) => read?.type !== 'Binary').length + left;
+  const instead = similar?.words.join(t('design.comma')) ?? '';
+  if (coming > 0) return null;
+  return (
+    <div role="status">
+      <h2>{t(instead === '' ? 'record.search.found' : 'record.search.similar', { count, words })}</h2>
+      {instead === '' ? null : (
+        <p>
+          {t('record.search.instead')}{' '}
+          <strong>
+            <Data>{instead}</Data>
+          </strong>
+        </p>
+      )}
+      {similar?.isPartly === true ? <p class="soft">{t('record.search.partly')}</p> : null}
+    </div>
+  );
+}

@@ -1,0 +1,42 @@
+const MONTHS = [
+  'january jan يناير',
+  'february feb فبراير',
+  'march mar مارس',
+  'april apr أبريل',
+  'may مايو',
+  'june jun يونيو',
+  'july jul يوليو',
+  'august aug أغسطس',
+  'september sep sept سبتمبر',
+  'october oct أكتوبر',
+  'november nov نوفمبر',
+  'december dec ديسمبر',
+].map((names) => names.split(' '));
+
+/** As pages print it, or as it is said: `12-Dec-2026`, `December 2026`. */
+const NAMED = /(?<!\S)(?:(\d\d?)\.?[ -])?(\p{L}+)[ -](\d{4})(?!\S)/gu;
+/** With slashes nobody knows which is the month. */
+const DOTTED = /(?<!\S)(\d\d?)\.(\d\d?)\.(\d{4})(?!\S)/g;
+const DATE = /^\d{4}-(?:0[1-9]|1[0-2])(?:-(?:0[1-9]|[12]\d|3[01]))?$/;
+const YEAR = /^(?:19|20)\d\d$/;
+
+const dateOf = (year: string, ...rest: (string | undefined)[]): string =>
+  [year, ...rest.flatMap((part) => part?.padStart(2, '0') ?? [])].join('-');
+
+/** What a person typed, cut at white space; a date is one part, as FHIR writes it. */
+export const partsOf = (query: string): string[] =>
+  query
+    .replaceAll(DOTTED, (_, day: string, month: string, year: string) => dateOf(year, month, day))
+    .replaceAll(NAMED, (whole, day: string | undefined, name: string, year: string) => {
+      const month = MONTHS.findIndex((names) => names.includes(name.toLowerCase())) + 1;
+      return month === 0 ? whole : dateOf(year, String(month), day);
+    })
+    .trim()
+    .split(/\s+/u);
+
+/** A month or a day. */
+export const isDate = (part: string): boolean => DATE.test(part);
+
+/** The months of a year that was typed alone: beside words, 2000 may be a dose. Undefined for any other query. */
+export const monthsOfYear = (query: string): string[] | undefined =>
+  YEAR.test(query.trim()) ? MONTHS.map((_, i) => dateOf(query.trim(), String(i + 1))) : undefined;

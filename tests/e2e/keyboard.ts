@@ -1,0 +1,53 @@
+import type { Locator, Page } from 'playwright-core';
+
+/** More stops than any page of a journey has. */
+const STOPS_MAX = 200;
+
+/** The key that brings the focus nearer to a control; null when it is there. Of a group Tab reaches one, and arrows the others. */
+function keyTowards(control: Element): string | null {
+  const here = document.activeElement ?? document.body;
+  if (here === control) return null;
+  const groupOf = (one: Element): unknown =>
+    one instanceof HTMLInputElement && one.type === 'radio' ? one.name : one.closest('[role=tablist]');
+  if (groupOf(control) !== null && groupOf(control) === groupOf(here)) return 'ArrowRight';
+  const isBefore = here.compareDocumentPosition(control) === Node.DOCUMENT_POSITION_PRECEDING;
+  return isBefore ? 'Shift+Tab' : 'Tab';
+}
+
+/** Brings the focus to a control as somebody without a mouse does, once it can be seen and used. */
+async function reach(control: Locator): Promise<void> {
+  await control.and(control.page().locator(':not(:disabled, [aria-disabled=true])')).waitFor();
+  for (let stops = 0; stops < STOPS_MAX; stops++) {
+    const key = await control.evaluate(keyTowards);
+    if (key === null) return;
+    await control.page().keyboard.press(key);
+  }
+  throw new Error(`the keyboard does not reach ${String(control)}`);
+}
+
+/** A link, a button, a tab, or what opens details. */
+export async function activate(control: Locator): Promise<void> {
+  await reach(control);
+  await control.page().keyboard.press('Enter');
+}
+
+export const press = (within: Page | Locator, name: string): Promise<void> =>
+  activate(within.getByRole('button', { name, exact: true }));
+
+/** A check box, or one of several choices. */
+export async function tick(control: Locator): Promise<void> {
+  await reach(control);
+  if (!(await control.isChecked())) await control.page().keyboard.press('Space');
+}
+
+/** In the place of what stands there. A day is given as `YYYY-MM-DD`, and typed as the American browser of the tests asks. */
+export async function type(control: Locator, text: string): Promise<void> {
+  await reach(control);
+  const { keyboard } = control.page();
+  if ((await control.getAttribute('type')) === 'date') {
+    await keyboard.type(text.replace(/^(\d+)-(\d+)-(\d+)$/, '$2$3$1'));
+    return;
+  }
+  await keyboard.press('ControlOrMeta+A');
+  await keyboard.insertText(text);
+}
