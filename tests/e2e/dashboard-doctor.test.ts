@@ -336,11 +336,7 @@ describe('a doctor in charge', () => {
       .getByRole('dialog')
       .getByRole('button', { name: say('sharing.request.refuse') })
       .click();
-    await alice
-      .getByText('Nobody waits')
-      .or(alice.getByText(say('sharing.request.status.refused')))
-      .first()
-      .waitFor();
+    await alice.getByText(say('sharing.request.status.refused')).first().waitFor();
     await go(bob, '/doctor/requests');
     await bob.getByText('Please ask the patient herself.').waitFor();
     await alice.context().close();

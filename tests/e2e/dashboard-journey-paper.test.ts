@@ -111,10 +111,15 @@ describe('from registration to the end of a delegation', () => {
     const asking = of(bob);
     await arrive(asking, '/doctor/requests/new');
     await type(asking.getByLabel(say('doctor.request.patient')), mariaId);
+    await type(asking.getByLabel(say('doctor.emergency.name')), 'Maria Keller');
     await tick(asking.getByLabel('Alice Berg (north), in charge of the patient'));
     await type(asking.getByLabel(say('doctor.request.message')), 'Second opinion on the blood pressure.');
     await press(asking, say('doctor.request.action'));
     await asking.getByText(say('doctor.request.done')).waitFor();
+
+    // The request does not say whom he means: his list does, also when the window has forgotten it.
+    await asking.goto('/doctor/requests');
+    await asking.getByText('Maria Keller').waitFor();
 
     const asked = of(alice);
     await arrive(asked, '/doctor/requests');

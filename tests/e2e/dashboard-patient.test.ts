@@ -323,7 +323,7 @@ describe('who has seen my data', () => {
     const searched = page.getByRole('listitem').filter({ hasText: 'Bob Whitfield searched' });
     expect(await searched.innerText()).toContain('reported by the doctor’s program');
     await line.click();
-    await heading('One line of the list').waitFor();
+    await heading(say('patient.line.title')).waitFor();
     await page.getByText(say('patient.line.unknown')).waitFor();
     await page.getByText(say('patient.line.proof')).click();
     expect(await page.locator('details .summary').innerText()).toMatch(/Transaction\s+[0-9a-f]{64}/);

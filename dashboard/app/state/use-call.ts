@@ -40,6 +40,9 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   const asked = useRef('');
   const isMissed = useRef(false);
   const isUnreached = useRef(false);
+  // What is under way ends first: its own lines on the ledger would begin it anew for ever.
+  const writes = useRef(0);
+  if (!isReloading && LIVE.test(name)) writes.current = written.value;
   const key = JSON.stringify([name, input]);
   useEffect(() => {
     const controller = new AbortController();
@@ -80,7 +83,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
       window.clearTimeout(timer);
       controller.abort();
     };
-  }, [key, round, NEWS.test(name) ? news.value : 0, LIVE.test(name) ? written.value : 0]);
+  }, [key, round, NEWS.test(name) ? news.value : 0, writes.current]);
   const isLocked = session.value.kind === 'locked';
   useEffect(() => {
     if (isLocked || !isMissed.current) return;

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, Empty, Link, Notice, Page as Frame, PatientBanner } from '../../design/index.ts';
+import { Button, Empty, Link, Notice, Page as Frame } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { CallState } from '../../state/use-call.ts';
@@ -7,8 +7,7 @@ import { call } from '../../worker/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { personText } from '../parts/names.ts';
-import { placeOf } from '../record/place.ts';
-import { RecordReady } from '../record/record-ready.tsx';
+import { RecordBanner } from '../record/record-banner.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { MessageForm } from './message-form.tsx';
 import { Talk } from './talk.tsx';
@@ -32,7 +31,7 @@ export function ConversationPage({ person }: { person: string }) {
       title={talk === undefined ? t('contact.title') : t('contact.with', { name })}
       lead={isDoctor ? undefined : t('contact.urgent.patient')}
     >
-      {isDoctor ? <Whose patient={person} /> : null}
+      {isDoctor ? <RecordBanner patient={person} /> : null}
       {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
         <Ready state={state}>
           {(ready) => <Messages talk={ready} name={name} onOlder={() => setCount(count + SHOWN)} />}
@@ -54,16 +53,6 @@ export function ConversationPage({ person }: { person: string }) {
         <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('contact.back')}</Link>
       </p>
     </Frame>
-  );
-}
-
-/** Nobody advises somebody without her allergies before the eyes. */
-function Whose({ patient }: { patient: string }) {
-  const state = useCall('record.holds', { patient });
-  return (
-    <RecordReady state={state} place={placeOf({ patient })}>
-      {({ banner }) => <PatientBanner banner={banner} />}
-    </RecordReady>
   );
 }
 

@@ -69,9 +69,9 @@ function List(props: {
   unread: Unread;
   onEnd?: (delegation: Delegation) => void;
 }) {
+  if (props.delegations.length === 0) return null;
   return (
     <Panel title={props.title}>
-      {props.delegations.length === 0 ? <p class="soft">{t('design.none')}</p> : null}
       <ul class="lines">
         {props.delegations.map((one) => (
           <Line key={one.id} one={one} unread={props.unread[one.id]} onEnd={props.onEnd} />

@@ -7,7 +7,6 @@ import {
   RadiosField,
   SelectField,
   TextArea,
-  TextField,
 } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { query } from '../../router/location.ts';
@@ -105,7 +104,11 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
         patient={values.patient}
         onChange={(patient) => set({ patient, name: '' })}
         problems={problems}
-        unnamed={<NameField value={values.name} onInput={(name) => set({ name })} />}
+        naming={{
+          value: values.name,
+          onInput: (name) => set({ name }),
+          hint: t('doctor.emergency.name.hint'),
+        }}
       />
       <RadiosField
         name="reason"
@@ -143,17 +146,6 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
     </form>
   );
 }
-
-const NameField = (props: { value: string; onInput: (name: string) => void }) => (
-  <TextField
-    name="name"
-    label={t('doctor.emergency.name')}
-    hint={t('doctor.emergency.name.hint')}
-    isOptional
-    lengthMax={120}
-    {...props}
-  />
-);
 
 const reasonText = (reason: (typeof REASONS)[number]): string =>
   reason === 'DISASTER' ? t('doctor.emergency.reason.disaster') : purposeName(reason);

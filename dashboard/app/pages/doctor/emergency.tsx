@@ -6,7 +6,6 @@ import {
   Agreed,
   CommitLine,
   Data,
-  Empty,
   Loading,
   Notice,
   Page as Frame,
@@ -18,7 +17,6 @@ import { blocks } from '../../state/network.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { CallState } from '../../state/use-call.ts';
 import type { EmergencyOpened } from '../../worker/doctor/emergency.ts';
 import type { EmergencyLine } from '../../worker/emergencies.ts';
 import { purposeName } from '../../words/clinical/names.ts';
@@ -34,110 +32,77 @@ import { Marks, ReadLine } from '../parts/read-line.tsx';
 import { Receipts } from '../record/receipts.tsx';
 import { Outcome } from '../parts/outcome.tsx';
 
-/** Asking for access without the patient's consent: a reason, a second person, an end, a review. */
+/** Asking for access without the patient's consent: a reason, a second person, an end, a review. What runs stands first. */
 export function Page() {
   const [limit, setLimit] = useState(STEP);
   const state = useCall('doctor.emergencies', { limit });
   const [height, setHeight] = useState<number>();
   const [endedHeight, setEndedHeight] = useState<number>();
-  useNewsOf(state);
-  const asked =
-    state.kind === 'ready'
-      ? state.value.lines.find(({ requestedHeight }) => requestedHeight === height)
-      : undefined;
-  // The list from before would say that she asked for none.
-  const isAwaited =
-    height !== undefined && asked === undefined && state.kind === 'ready' && state.isReloading;
-  const isDecided = asked !== undefined && asked.phase !== 'waiting';
+  const lines = state.kind === 'ready' ? state.value.lines : [];
+  useNewsOf(lines.some(isMoving), state.reload);
+  const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
+  const mine = lines.filter(({ doctor }) => doctor === me);
+  const asked = lines.find(({ requestedHeight }) => requestedHeight === height);
+  const list = (title: string, some: readonly EmergencyLine[]) =>
+    some.length === 0 ? null : (
+      <Panel title={title}>
+        <ul class="lines">
+          {some.map((line) => (
+            <Line key={line.id} line={line} isMine={line.doctor === me} onEnded={noting(setEndedHeight)} />
+          ))}
+        </ul>
+      </Panel>
+    );
+  const noting = (note: (height?: number) => void) => (at?: number) => {
+    note(at);
+    state.reload();
+  };
   return (
     <Frame title={t('doctor.emergency.title')} lead={t('doctor.emergency.lead')}>
-      <ol class="numbered">
-        {(['one', 'two', 'three', 'four'] as const).map((step) => (
-          <li key={step}>{t(`doctor.emergency.${step}`)}</li>
-        ))}
-      </ol>
-      {height === undefined ? (
-        <EmergencyForm
-          onAsked={(next) => {
-            setHeight(next);
-            state.reload();
-          }}
-        />
-      ) : (
+      {height === undefined || (asked?.phase ?? 'waiting') !== 'waiting' ? null : (
         <Notice tone="good" title={t('doctor.emergency.done')}>
           <CommitLine height={height} />
-          {isDecided ? null : <p>{t('doctor.emergency.done.text')}</p>}
+          <p>{t('doctor.emergency.done.text')}</p>
         </Notice>
       )}
-      <h2>{t('doctor.emergency.mine')}</h2>
       <Agreed height={endedHeight} />
+      {list(t('doctor.emergency.now'), mine.filter(isMoving))}
+      {height === undefined ? (
+        <>
+          <ol class="numbered">
+            {(['one', 'two', 'three', 'four'] as const).map((step) => (
+              <li key={step}>{t(`doctor.emergency.${step}`)}</li>
+            ))}
+          </ol>
+          <EmergencyForm onAsked={noting(setHeight)} />
+        </>
+      ) : null}
       <Ready state={state}>
-        {({ lines, older }) =>
-          isAwaited ? (
-            <Loading />
-          ) : (
-            <>
-              {lines.length === 0 ? (
-                <Empty title={t('doctor.emergency.none')} />
-              ) : (
-                <Lines
-                  lines={lines}
-                  onEnded={(at) => {
-                    setEndedHeight(at);
-                    state.reload();
-                  }}
-                />
-              )}
-              <More older={older} onMore={() => setLimit(limit + STEP)} />
-            </>
-          )
-        }
+        {({ older }) => (
+          <>
+            {list(
+              t('doctor.emergency.mine'),
+              mine.filter((line) => !isMoving(line)),
+            )}
+            {list(
+              t('doctor.emergency.others'),
+              lines.filter((line) => !mine.includes(line)),
+            )}
+            <More older={older} onMore={() => setLimit(limit + STEP)} />
+          </>
+        )}
       </Ready>
     </Frame>
   );
 }
 
-/** Her own first, then those that others asked for of her patients. */
-function Lines({ lines, onEnded }: { lines: EmergencyLine[]; onEnded: (height?: number) => void }) {
-  const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
-  const mine = lines.filter(({ doctor }) => doctor === me);
-  const others = lines.filter(({ doctor }) => doctor !== me);
-  return (
-    <>
-      {mine.length === 0 ? (
-        <p class="soft">{t('doctor.emergency.none')}</p>
-      ) : (
-        <Panel>
-          <ul class="lines">
-            {mine.map((line) => (
-              <Line key={line.id} line={line} isMine onEnded={onEnded} />
-            ))}
-          </ul>
-        </Panel>
-      )}
-      {others.length === 0 ? null : (
-        <>
-          <h2>{t('doctor.emergency.others')}</h2>
-          <Panel>
-            <ul class="lines">
-              {others.map((line) => (
-                <Line key={line.id} line={line} isMine={false} onEnded={onEnded} />
-              ))}
-            </ul>
-          </Panel>
-        </>
-      )}
-    </>
-  );
-}
+const isMoving = ({ phase }: EmergencyLine): boolean => phase === 'waiting' || phase === 'open';
 
 /** Somebody vouches, ends or judges it elsewhere: the list follows the blocks while one of them waits or runs. */
-function useNewsOf(state: CallState<{ lines: EmergencyLine[] }>): void {
+function useNewsOf(isFollowed: boolean, reload: () => void): void {
   const newest = blocks.value[0]?.height;
-  const isMoving =
-    state.kind === 'ready' && state.value.lines.some(({ phase }) => phase === 'waiting' || phase === 'open');
   useEffect(() => {
-    if (newest !== undefined && isMoving) state.reload();
+    if (newest !== undefined && isFollowed) reload();
   }, [newest]);
 }
 

@@ -143,7 +143,7 @@ function WorkList({ work }: { work: readonly WorkLine[] }) {
             ) : (
               <>
                 {t('doctor.home.fresh', { count: fresh })}
-                <span class="soft small"> {categoryNames(categories)}</span>
+                <div class="soft small">{categoryNames(categories)}</div>
               </>
             ),
         },

@@ -13,6 +13,7 @@ import { PatientChoice } from './patient-choice.tsx';
 /** Asks a patient, or a doctor in charge of her, to share something. */
 export function Page() {
   const [patient, setPatient] = useState(() => new URLSearchParams(query.value).get('patient') ?? '');
+  const [name, setName] = useState('');
   const [height, setHeight] = useState<number>();
   if (height !== undefined) {
     return (
@@ -28,21 +29,33 @@ export function Page() {
   }
   return (
     <Frame title={t('doctor.request.title')} lead={t('doctor.request.lead')}>
-      <PatientChoice patient={patient} onChange={setPatient} />
-      {patient === '' ? null : <Asked key={patient} patient={patient} onSent={setHeight} />}
+      <PatientChoice
+        patient={patient}
+        onChange={(next) => {
+          setPatient(next);
+          setName('');
+        }}
+        naming={{ value: name, onInput: setName, hint: t('doctor.request.name.hint') }}
+      />
+      {patient === '' ? null : <Asked key={patient} patient={patient} name={name} onSent={setHeight} />}
     </Frame>
   );
 }
 
-/** Who can be asked about the patient. */
-function Asked({ patient, onSent }: { patient: string; onSent: (height: number) => void }) {
-  const state = useCall('doctor.who-to-ask', { patient });
-  return (
-    <Ready state={state}>{(asked) => <AskForm patient={patient} asked={asked} onSent={onSent} />}</Ready>
-  );
+interface About {
+  patient: string;
+  /** What the doctor calls somebody of whom there is nothing but a card. */
+  name: string;
+  onSent: (height: number) => void;
 }
 
-function AskForm(props: { patient: string; asked: AskedPerson[]; onSent: (height: number) => void }) {
+/** Who can be asked about the patient. */
+function Asked(about: About) {
+  const state = useCall('doctor.who-to-ask', { patient: about.patient });
+  return <Ready state={state}>{(asked) => <AskForm {...about} asked={asked} />}</Ready>;
+}
+
+function AskForm(props: About & { asked: AskedPerson[] }) {
   const [to, setTo] = useState<string>();
   const [message, setMessage] = useState('');
   if (props.asked.length === 0) return <Empty title={t('doctor.request.nobody')} />;
@@ -57,7 +70,7 @@ function AskForm(props: { patient: string; asked: AskedPerson[]; onSent: (height
       typed={{ message }}
       restore={(typed) => setMessage(typed.message ?? '')}
       check={check}
-      input={() => ({ patient: props.patient, to: to ?? '', message })}
+      input={() => ({ patient: props.patient, name: props.name, to: to ?? '', message })}
       onSent={({ height }) => props.onSent(height)}
       action={t('doctor.request.action')}
       working={t('design.commit.waiting')}

@@ -1,5 +1,4 @@
 import '../record/record.css';
-import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button, Data, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
@@ -20,8 +19,8 @@ export function PatientChoice(props: {
   patient: string;
   onChange: (patient: string) => void;
   problems?: readonly Problem[];
-  /** Stands below a card of somebody whose name is not known. */
-  unnamed?: ComponentChildren;
+  /** The field below a card of somebody whose name is not known. */
+  naming: { value: string; onInput: (name: string) => void; hint: string };
 }) {
   const { patient, onChange, problems = [] } = props;
   const state = useCall('doctor.known-patients', undefined);
@@ -45,13 +44,21 @@ export function PatientChoice(props: {
         problems={problems}
         lengthMax={SCANNED_LENGTH_MAX}
       />
-      {patient !== '' && chosen === undefined && state.kind !== 'loading' ? props.unnamed : null}
+      {patient !== '' && chosen === undefined && state.kind !== 'loading' ? (
+        <TextField
+          name="name"
+          label={t('doctor.emergency.name')}
+          isOptional
+          lengthMax={120}
+          {...props.naming}
+        />
+      ) : null}
       {patient !== '' || found.length === 0 ? null : (
         <ul class="picks" aria-label={t('doctor.request.known')}>
           {found.map(({ id, person }) => (
             <li key={id}>
               <Button
-                kind="quiet"
+                kind="secondary"
                 onClick={() => {
                   setText(id);
                   onChange(id);

@@ -116,6 +116,8 @@ function List({ patients }: { patients: readonly PatientLine[] }) {
               <Link to={`/doctor/patients/${id}`}>
                 <Data>{patientText(person, id)}</Data>
               </Link>
+            ) : person.name === '' && state !== 'ended' ? (
+              t('doctor.patients.unnamed')
             ) : (
               <Data>{patientText(person, id)}</Data>
             ),

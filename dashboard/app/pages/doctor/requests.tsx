@@ -5,7 +5,6 @@ import {
   Button,
   Data,
   Dialog,
-  Empty,
   Link,
   Page as Frame,
   Panel,
@@ -74,7 +73,7 @@ function List(props: {
   return (
     <Panel title={props.title}>
       {props.requests.length === 0 ? (
-        <Empty title={props.empty} />
+        <p class="soft">{props.empty}</p>
       ) : (
         <ul class="lines">
           {props.requests.map((request) => (
@@ -97,11 +96,12 @@ function Line({
 }) {
   const { other, otherName, otherHome, patient, patientName, status, timeMs, message, reason, grant } =
     request;
+  const about = patientName || t('doctor.requests.unnamed');
   const tone = Object.hasOwn(TONES, status) ? TONES[status as keyof typeof TONES] : 'plain';
   return (
     <li>
       <span class="line-title">
-        <Data>{personText(otherName, other)}</Data>
+        <Data>{patient === other ? about : personText(otherName, other)}</Data>
         {otherHome === '' ? null : <span class="soft">, {<Data>{otherHome}</Data>}</span>}
       </span>
       <span class="line-end">
@@ -112,7 +112,7 @@ function Line({
           <span>{t('doctor.requests.own')}</span>
         ) : (
           <span>
-            {t('doctor.requests.about')} <Data>{personText(patientName, patient)}</Data>
+            {t('doctor.requests.about')} <Data>{about}</Data>
           </span>
         )}
         <Time atMs={timeMs} />

@@ -1,9 +1,9 @@
 import { Page as Frame } from '../../design/index.ts';
 import type { PageProps } from '../../router/routes.ts';
 import { t } from '../../words/translate.ts';
-import { Whose } from '../parts/whose.tsx';
 import { BackLink } from '../record/back-link.tsx';
 import { placeOf } from '../record/place.ts';
+import { RecordBanner } from '../record/record-banner.tsx';
 import { RecordList } from '../record/record-list.tsx';
 
 /** Words over sealed records, compared on this device, with a proof that nothing was left out. */
@@ -11,8 +11,8 @@ export function Page({ parameters }: PageProps) {
   const place = placeOf(parameters);
   return (
     <Frame title={t('doctor.search.title')} lead={t('doctor.search.lead')} isWide>
-      <Whose patient={place.whose.patient} />
-      <RecordList place={place} isSearch hasBanner />
+      <RecordBanner patient={place.whose.patient} />
+      <RecordList place={place} isSearch />
       <BackLink place={place} />
     </Frame>
   );

@@ -1,3 +1,4 @@
+import '../record/list.css';
 import '../record/record.css';
 import type { ComponentChildren } from 'preact';
 import { Data } from '../../design/index.ts';
@@ -18,11 +19,10 @@ export function Days(props: { lines: readonly RecordLine[]; base: string; childr
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
     <section class="panel" aria-label={t('record.list.list')}>
-      {days
-        .filter(([day]) => day !== '')
-        .map(([day, onDay]) => (
-          <Group key={day} title={<Data>{writtenDayText(day)}</Data>} lines={onDay} base={base} />
-        ))}
+      {stretchesOf(days.filter(([day]) => day !== '')).map(({ first, last, lines: some }) => {
+        const title = [...new Set([first, last])].map((day) => writtenDayText(day)).join(' – ');
+        return <Group key={last} title={<Data>{title}</Data>} lines={some} base={base} />;
+      })}
       {children}
       {undated.length === 0 ? null : <Group title={t('record.list.undated')} lines={undated} base={base} />}
     </section>
@@ -31,6 +31,26 @@ export function Days(props: { lines: readonly RecordLine[]; base: string; childr
 
 /** As it was written, in the zone of the place of care: nothing moves to another day. */
 const dayOf = (read: ReadView | null): string => read?.written.slice(0, 10) ?? '';
+
+interface Stretch {
+  first: string;
+  last: string;
+  lines: RecordLine[];
+}
+
+const isMeasured = (lines: readonly RecordLine[]): boolean => lines.every(({ row }) => row !== null);
+
+/** Days that have nothing but what devices measured stand together. @param days the newest first */
+function stretchesOf(days: readonly [string, RecordLine[]][]): Stretch[] {
+  const stretches: Stretch[] = [];
+  for (const [day, lines] of days) {
+    const later = stretches.at(-1);
+    if (later !== undefined && isMeasured(later.lines) && isMeasured(lines))
+      Object.assign(later, { first: day, lines: [...later.lines, ...lines] });
+    else stretches.push({ first: day, last: day, lines });
+  }
+  return stretches;
+}
 
 /** What a device measured in a day is one line: the numbers are on the page of the sign. */
 function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; base: string }) {
@@ -66,10 +86,11 @@ function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; 
 }
 
 /** The laboratory or doctor that it names; else who put it into the record. */
-function sourceText({ read, isOwn, writerName }: RecordLine): string {
+function sourceText({ read, isOwn, isByPatient, writerName }: RecordLine): string {
   const name = said(read?.by ?? '') || (isOwn ? '' : writerName);
   if (name !== '') return t('record.list.by', { name });
-  return isOwn ? t('record.list.by.me') : '';
+  if (isOwn) return t('record.list.by.me');
+  return isByPatient ? t('record.list.by.patient') : '';
 }
 
 function Line({ line, base }: { line: RecordLine; base: string }) {

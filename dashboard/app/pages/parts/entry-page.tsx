@@ -18,7 +18,7 @@ import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { AppointmentForm } from './appointment-form.tsx';
 import { KeptForm } from './kept-form.tsx';
-import { Whose } from './whose.tsx';
+import { RecordBanner } from '../record/record-banner.tsx';
 
 type Entry = OutputOf<'entry.read'>;
 type Kind = Entry['kind'];
@@ -51,7 +51,7 @@ export function Page({ parameters }: PageProps) {
       title={t(isNew ? `entry.${isAppointment ? 'appointment' : kind}.title` : 'entry.correct.title')}
       lead={t(isNew ? 'entry.lead' : 'entry.correct.lead')}
     >
-      {path.value.startsWith('/doctor/') ? <Whose patient={place.patient} /> : null}
+      {path.value.startsWith('/doctor/') ? <RecordBanner patient={place.patient} /> : null}
       {written === undefined ? (
         isAppointment ? (
           <AppointmentForm place={place} onWritten={setWritten} />

@@ -6,12 +6,13 @@ import { SparkLine } from '../record/spark-line.tsx';
 import { rangeText } from './range-text.ts';
 
 /** The newest result of each test of a laboratory, with its usual range and how it went. `base`: where the pages of the record are. */
-export function Results({ results, base }: { results: readonly ResultView[]; base: string }) {
+export function Results(props: { results: readonly ResultView[]; base: string; caption?: string }) {
+  const { results, base, caption = t('record.results.title') } = props;
   if (results.length === 0) return null;
   return (
     <Panel>
       <Table
-        caption={t('record.results.title')}
+        caption={caption}
         rows={results}
         keyOf={({ course }) => course.code}
         columns={[

@@ -70,7 +70,7 @@ function Key({ place, holds }: { place: Place; holds: HoldsView }) {
         {({ vitals, results, proof }) => (
           <>
             {isShared && vitals.length === 0 ? null : <Vitals vitals={vitals} base={base} />}
-            <Results results={results} base={base} />
+            <Results results={results} base={base} caption={t('record.results.latest')} />
             {isShared ? null : <Appointments patient={whose.patient} base={base} />}
             {holds.proof === null ? null : <ProofLine {...proof} />}
           </>

@@ -1,4 +1,4 @@
-import './record.css';
+import './list.css';
 import { useState } from 'preact/hooks';
 import { Button, Data, Empty, ProofLine, TextField } from '../../design/index.ts';
 import { query } from '../../router/location.ts';
@@ -83,9 +83,9 @@ export function Listed(props: ListProps & { category: string; words?: string }) 
             {words === '' ? null : <Found chart={chart} words={words} />}
             {chart.lines.length + chart.coming + chart.left > 0 ? (
               <Lines
-                chart={chart}
+                chart={category + words === '' ? withoutCopies(chart) : chart}
                 base={place.base}
-                onEarlier={() => setCount(chart.lines.length + LISTED)}
+                onEarlier={() => setCount(Math.max(count, chart.lines.length) + LISTED)}
               />
             ) : (
               <>
@@ -102,6 +102,16 @@ export function Listed(props: ListProps & { category: string; words?: string }) 
       {isLong ? <Newest input={{ ...input, count: LISTED }} base={place.base} /> : null}
     </div>
   );
+}
+
+/** Copies of shares and summaries for emergencies are written by the pages, not by people: they stand under their kinds. */
+function withoutCopies(chart: Chart): Chart {
+  const lines = chart.lines.filter(
+    ({ category, read }) =>
+      !(category === 'administrative' && read?.type === 'Consent') &&
+      !(category === 'emergency' && read?.type === 'Bundle'),
+  );
+  return lines.length === 0 ? chart : { ...chart, lines };
 }
 
 /** How many there are, and by which words they were found where these are not those that were typed. */

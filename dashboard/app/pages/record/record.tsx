@@ -1,4 +1,5 @@
 import './record.css';
+import './document.css';
 import '../parts/holds.css';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';

@@ -73,9 +73,9 @@ const ASKED_MAX = 500;
 const askedPatients = async (client: PhrClient): Promise<[string, PersonView][]> =>
   (await lastView(client, ASKED)) ?? [];
 
-/** Keeps the name under which she found somebody whom she asks, for her other devices and days. */
-export async function keepAsked(client: PhrClient, id: string): Promise<void> {
-  const person = searchedPatient(client, id);
+/** Keeps the name that she typed, or under which she found somebody whom she asks, for her other devices and days. */
+export async function keepAsked(client: PhrClient, id: string, typed: string): Promise<void> {
+  const person = typed === '' ? searchedPatient(client, id) : { name: typed, born: '' };
   if (person === undefined) return;
   const others = (await askedPatients(client)).filter(([other]) => other !== id);
   keepView(client, ASKED, [[id, person], ...others].slice(0, ASKED_MAX));

@@ -45,11 +45,10 @@ export async function requests(
     context,
     all.map(({ request }) => toHex(request.patient)),
   );
-  const lines = await mapConcurrently(all, async (each) => {
-    const line = await lineOf(context, each);
-    const patientName = patients.get(line.patient)?.name ?? '';
-    return { ...line, patientName, otherName: line.other === line.patient ? patientName : line.otherName };
-  });
+  const lines = await mapConcurrently(all, async (each) => ({
+    ...(await lineOf(context, each)),
+    patientName: patients.get(toHex(each.request.patient))?.name ?? '',
+  }));
   return { lines: lines.toSorted((a, b) => b.timeMs - a.timeMs), older: toMe.older + fromMe.older };
 }
 
@@ -134,14 +133,14 @@ export async function whoToAsk(context: WorkerContext, input: { patient: string 
 
 export async function requestAccess(
   context: WorkerContext,
-  input: { patient: string; to: string; message: string },
+  input: { patient: string; to: string; message: string; name?: string },
 ): Promise<{ id: string; height: number }> {
   const { client } = context.signedIn();
   const { request, height } = await client.sharing.requestAccess(
     { patient: idOf(input.patient), to: idOf(input.to), message: input.message.trim() },
     { signal: context.signal },
   );
-  await keepAsked(client, input.patient);
+  await keepAsked(client, input.patient, input.name?.trim() ?? '');
   return { id: toHex(request), height };
 }
 

@@ -31,6 +31,7 @@ export interface RecordLine {
   /** Empty when the reader may not know it. */
   writerName: string;
   isOwn: boolean;
+  isByPatient: boolean;
   height: number;
   anchoredMs: number;
   category: string;
@@ -89,7 +90,9 @@ export async function chartOf(
       ? { ...(await hitsOf(self, init)), similar: null }
       : await (await import('./search.ts')).searchFor(self, init, keywords);
   const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
-  const hits = newestMonths(found.hits, wanted);
+  // Who looks for a day must find all of it.
+  const thinned = keywords.length === 0 ? await self.share?.thinned(found.hits, wanted, options) : undefined;
+  const hits = newestMonths(thinned ?? found.hits, wanted);
   const frame = {
     similar,
     left: found.hits.length - hits.length,
@@ -192,6 +195,7 @@ function lineOf(
     writer,
     writerName: names.get(writer) ?? '',
     isOwn: writer === toHex(client.keys.id),
+    isByPatient: writer === toHex(hit.patient),
     height: hit.height,
     anchoredMs: hit.timeMs,
     category: hit.compartment.category,

@@ -1,5 +1,6 @@
+import { seriesOf } from '#node/records';
 import type { WorkerContext } from '../context.ts';
-import { recentMonths, recordById, recordsOf } from './chart.ts';
+import { hitsOf, openAll, recentMonths, recordById } from './chart.ts';
 import { nodeViewOf, recordView } from './document.ts';
 import type { NodeView, RecordView } from './document.ts';
 import { groundFor, holdsFor } from './holding.ts';
@@ -8,7 +9,8 @@ import { keepSummary } from './keep-summary.ts';
 import { chartOf } from './lines.ts';
 import type { Chart, ListInput, RecordLine } from './lines.ts';
 import { newestOf } from './newest.ts';
-import { vitals } from './reading.ts';
+import { proofAt } from './proof.ts';
+import { seriesRecord, VITAL_CATEGORIES, vitalsIn } from './reading.ts';
 import type { VitalsView } from './reading.ts';
 import { resultViews } from './results.ts';
 import type { ResultView } from './results.ts';
@@ -26,6 +28,8 @@ export async function holds(context: WorkerContext, whose: Whose): Promise<Holds
 }
 
 const LATEST_MONTHS = 2;
+/** Under a share: some days of a wearable. */
+const LATEST_OF_DEVICE = 12;
 
 /** The newest value of every sign and test of the last months. */
 export async function latest(
@@ -33,10 +37,17 @@ export async function latest(
   whose: Whose,
 ): Promise<VitalsView & { results: ResultView[] }> {
   const self = await readerFor(context, whose);
-  const measured = await vitals(self, LATEST_MONTHS);
-  const months = recentMonths(LATEST_MONTHS, self.share?.newestMs ?? Date.now());
-  const { records } = await recordsOf(self, { categories: ['laboratory'], months });
-  return { ...measured, results: resultViews(records, await groundFor(self, records)) };
+  const { client, share, options } = self;
+  const months = recentMonths(LATEST_MONTHS, share?.newestMs ?? Date.now());
+  const { hits, height } = await hitsOf(self, { categories: VITAL_CATEGORIES, months });
+  const records = await openAll(self, (await share?.thinned(hits, LATEST_OF_DEVICE, options)) ?? hits);
+  const ground = await groundFor(self, records);
+  const tests = records.filter(({ hit }) => hit.compartment.category === 'laboratory');
+  return {
+    vitals: vitalsIn(seriesOf(records.map(seriesRecord), ground)),
+    results: resultViews(tests, ground),
+    proof: await proofAt(client, height, options),
+  };
 }
 
 export async function list(context: WorkerContext, input: Whose & ListInput): Promise<Chart> {

@@ -29,7 +29,7 @@ export interface VitalView {
   recent: { timesMs: number[]; values: number[] };
 }
 
-const VITAL_CATEGORIES = ['vital-signs', 'laboratory', 'device', 'other'];
+export const VITAL_CATEGORIES = ['vital-signs', 'laboratory', 'device', 'other'];
 const RECENT_MAX = 240;
 
 /** Names under which these are kept; the number counts up when the form of one changes. */
@@ -69,10 +69,13 @@ export function ownVitals(context: WorkerContext): Promise<VitalsView> {
   );
 }
 
-export async function vitals(self: Self, months: number): Promise<VitalsView> {
-  const { series: all, proof } = await seriesOfSelf(self, months);
-  return { vitals: newestOf(all, Date.now()).map((newest) => vitalOf(newest, all)), proof };
+async function vitals(self: Self, months: number): Promise<VitalsView> {
+  const { series, proof } = await seriesOfSelf(self, months);
+  return { vitals: vitalsIn(series), proof };
 }
+
+export const vitalsIn = (all: readonly Series[]): VitalView[] =>
+  newestOf(all, Date.now()).map((newest) => vitalOf(newest, all));
 
 /** `months`: how far back; 0 for a whole life. */
 export async function seriesOfSelf(self: Self, months: number) {

@@ -97,6 +97,21 @@ export class ShareReader {
     };
   }
 
+  /**
+   * Of what a device wrote only the newest `count`: each record takes all institutions, and a wearable writes hundreds.
+   * @param hits the newest first
+   */
+  async thinned(hits: readonly Hit[], count: number, options: CallOptions): Promise<Hit[]> {
+    const lanes = Map.groupBy(hits, ({ writer }) => toHex(writer));
+    const kept = await Promise.all(
+      [...lanes].map(async ([writer, lane]) => {
+        const person = await this.#client.people.find(idOf(writer), options);
+        return person?.role === 'device' ? lane.slice(0, count) : lane;
+      }),
+    );
+    return kept.flat();
+  }
+
   /** Into `opened`, one call after the other: what two parts of a page want is one line for the patient. */
   async open(hits: readonly Hit[], options: CallOptions): Promise<void> {
     if (hits.length === 0) return;

@@ -44,7 +44,7 @@ export const words: Translation<typeof en> = {
   'patient.guardians.menu': 'الأوصياء',
   'patient.accesses.device': 'جهازك {id}',
   'patient.accesses.administrator': 'مسؤول في {home}',
-  'patient.line.title': 'سطر من القائمة',
+  'patient.line.title': 'ما الذي حدث',
   'patient.act.access.request': 'فتح {name} {count} من سجلاتك المشاركة',
   'patient.act.access.search': 'بحث {name} فيما هو مشارك',
   'patient.act.access.report.open': 'فتح {name} {count} من سجلاتك',

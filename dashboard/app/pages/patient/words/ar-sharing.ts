@@ -32,9 +32,7 @@ export const sharingWords: Translation<typeof en> = {
   'patient.accesses.save.fhir': 'بصيغة FHIR AuditEvent',
   'patient.accesses.save.text':
     'يستطيع أي شخص التحقق من الإثبات دون هذه الشبكة، مثلا في صفحة «التحقق من إثبات».',
-  'patient.accesses.details': 'التفاصيل',
   'patient.line.who': 'من',
-  'patient.line.what': 'ماذا',
   'patient.line.when': 'متى',
   'patient.line.whom': 'بشأن من',
   'patient.line.records': 'السجلات',
@@ -59,7 +57,6 @@ export const sharingWords: Translation<typeof en> = {
   'patient.sharing.by': 'منحه {name}',
   'patient.sharing.what': 'ماذا',
   'patient.sharing.why': 'لماذا',
-  'patient.sharing.threshold': 'يجب أن تشارك {threshold} من {total} مؤسسات في كل فتح',
   'patient.share.before.does': 'يستطيع {name} البحث في ما حددته وفتحه حتى {date}. يكتب كل فتح سطرا تراه.',
   'patient.share.before.name': 'يعرف الطبيب أيضا اسمك وتاريخ ميلادك.',
   'patient.share.before.revoke': 'تستطيع استرجاعه في أي وقت؛ ولا يُفتح شيء بعدها.',

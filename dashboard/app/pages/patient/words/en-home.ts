@@ -11,7 +11,7 @@ export const words = {
     'A doctor said that you can not be asked. If you can, look at it now: you can end it at once.',
   'patient.home.emergency.look': 'Look at it, or end it',
   'patient.home.waiting': 'Waiting for you',
-  'patient.home.waiting.none': 'Nothing waits for you.',
+  'patient.home.waiting.none': 'Nothing is waiting.',
   'patient.home.waiting.requests': {
     one: '{count} request to see your data',
     other: '{count} requests to see your data',
@@ -35,7 +35,7 @@ export const words = {
   'patient.guardians.menu': 'Guardians',
   'patient.accesses.device': 'Your device {id}',
   'patient.accesses.administrator': 'An administrator of {home}',
-  'patient.line.title': 'One line of the list',
+  'patient.line.title': 'What happened',
   'patient.act.access.request': '{name} opened {count} of your shared records',
   'patient.act.access.search': '{name} searched in what is shared',
   'patient.act.access.report.open': '{name} opened {count} of your records',

@@ -27,9 +27,7 @@ export const sharingWords = {
   'patient.accesses.save.fhir': 'As FHIR AuditEvent',
   'patient.accesses.save.text':
     'The proof can be checked by anybody without this network, for instance on the page “Verify a proof”.',
-  'patient.accesses.details': 'Details',
   'patient.line.who': 'Who',
-  'patient.line.what': 'What',
   'patient.line.when': 'When',
   'patient.line.whom': 'Whom it was about',
   'patient.line.records': 'Records',
@@ -54,7 +52,6 @@ export const sharingWords = {
   'patient.sharing.by': 'given by {name}',
   'patient.sharing.what': 'What',
   'patient.sharing.why': 'Why',
-  'patient.sharing.threshold': '{threshold} of {total} institutions must take part in every opening',
   'patient.share.before.does':
     '{name} can search and open what you ticked until {date}. Every opening writes a line that you see.',
   'patient.share.before.name': 'A doctor also learns your name and date of birth.',

@@ -1,0 +1,23 @@
+import { PatientBanner } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { placeOf } from './place.ts';
+import { RecordReady } from './record-ready.tsx';
+
+/** Above what a doctor searches or writes: nobody advises somebody without her name and allergies before the eyes. */
+export function RecordBanner({ patient }: { patient: string }) {
+  const state = useCall('record.holds', { patient });
+  return (
+    <>
+      {state.kind === 'loading' ? <ComingBanner patient={patient} /> : null}
+      <RecordReady state={state} place={placeOf({ patient })}>
+        {({ banner }) => <PatientBanner banner={banner} />}
+      </RecordReady>
+    </>
+  );
+}
+
+/** Who she is stands at once, however long her record is. What fails here fails there too, and is said there. */
+function ComingBanner({ patient }: { patient: string }) {
+  const state = useCall('doctor.whose', { patient });
+  return state.kind === 'ready' ? <PatientBanner banner={state.value} /> : null;
+}
