@@ -7,6 +7,7 @@ import type { PhrClient, UploadRecord } from '#node/client';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#node/records';
 import { readings } from '../unit/client/clinic.ts';
 import { DashboardWorld, go, objections, signIn } from './dashboard-world.ts';
+import { press, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 const PASSPHRASE = 'a passphrase of this test';
@@ -240,10 +241,8 @@ describe('a doctor in charge', () => {
     await bob.getByText('1 record was opened').waitFor();
     expect(await objections(bob)).toEqual([]);
     await bob.getByRole('tab', { name: say('doctor.granted.reply') }).click();
-    await bob.getByLabel('Your answer to Alice Brunner').focus();
-    await bob.keyboard.type('Stop the spironolactone.');
-    await bob.keyboard.press('Tab');
-    await bob.keyboard.press('Enter');
+    await type(bob.getByLabel('Your answer to Alice Brunner'), 'Stop the spironolactone.');
+    await press(bob, say('contact.advice.send'));
     await bob.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await bob.waitForFunction(() => !document.title.startsWith('('));
     await bob.getByRole('tab', { name: say('clinical.holds') }).click();

@@ -96,7 +96,7 @@ describe('a guardian', () => {
 
     await arrive(page, '/patient/accesses');
     // Who it is, and the reading: one visit, however many steps it took.
-    await page.locator('.line-title', { hasText: 'opened 2 of your records' }).waitFor();
+    await page.locator('.line-title', { hasText: 'ROTH, Gwen opened 2 of your records' }).waitFor();
     await page.context().close();
 
     await arrive(hers, '/patient/guardians');

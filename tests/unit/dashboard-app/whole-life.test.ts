@@ -1,11 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { normaliseKeyword, toHex } from '#crypto';
-import type { OpenedRecord, PhrClient, UploadRecord } from '#node/client';
+import type { OpenedRecord, PhrClient } from '#node/client';
 import {
   bannerLines,
-  categoryOf,
-  clinicalMonthOf,
   ENGLISH,
   holdingsOf,
   keyEntryOf,
@@ -26,29 +24,12 @@ import type { BannerView, HoldingView } from '../../../dashboard/app/worker/reco
 import { summaryIn } from '../../../dashboard/app/worker/record/summary.ts';
 import { admit, openClinic } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
+import { allergy, contextOf, prepared } from './in-the-worker.ts';
 import { until } from '../../until.ts';
 
 const CATEGORY_SYSTEM = 'http://terminology.hl7.org/CodeSystem/observation-category';
 const FIXTURES = new URL('../../fixtures/fhir/', import.meta.url);
 
-const contextOf = (client: PhrClient, role = 'patient'): WorkerContext =>
-  ({
-    signedIn: () => ({ client, person: { id: toHex(client.keys.id), role, name: '' } }),
-    signal: new AbortController().signal,
-    progress: () => undefined,
-    part: () => undefined,
-  }) as unknown as WorkerContext;
-
-const prepared = (resource: object): UploadRecord => {
-  const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
-  const bytes = new TextEncoder().encode(JSON.stringify(resource));
-  return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
-};
-const allergy = (text: string, more: object = {}) => ({
-  resourceType: 'AllergyIntolerance',
-  code: { text },
-  ...more,
-});
 const NONE_KNOWN = allergy('No known allergy', {
   code: { coding: [{ system: 'http://snomed.info/sct', code: '716186003' }] },
 });
@@ -135,6 +116,17 @@ describe('an emergency summary', () => {
       patient: toHex(clinic.maria.keys.id),
     });
     await until(async () => expect(linesIn((await summary()).sections)['allergies']).toHaveLength(2));
+  });
+
+  it('is written once when two pages find that there is none', async () => {
+    const client = await admit(clinic.network, 'sara', 'patient');
+    const patient = client.keys.id;
+    await client.records.upload({ patient, records: [prepared(allergy('Latex'))] });
+    await client.emergencies.optIn({ patient });
+    const self = { client, patient, options: contextOf(client) as never };
+    await Promise.all([keep(self), keep(self)]);
+    const { hits } = await client.records.search({ patient, categories: ['emergency'], keywords: '*' });
+    expect(hits).toHaveLength(1);
   });
 
   it('can be read by who has to help although keys were renewed since it was laid down', async () => {
@@ -306,72 +298,6 @@ describe('a share that is too large for one grant', () => {
       );
     } finally {
       vi.useRealTimers();
-    }
-  });
-});
-
-describe('a search for a word', () => {
-  it('finds by a part of it, despite a slip, by a flag and by a day; and opens no more where it stands as typed', async () => {
-    const { network } = clinic;
-    const patient = await admit(network, 'rosa', 'patient');
-    const result = (text: string, day: string, flag: string) => ({
-      resourceType: 'Observation',
-      status: 'final',
-      category: [{ coding: [{ code: 'laboratory' }] }],
-      code: { text },
-      effectiveDateTime: `${day}T23:30:00-05:00`,
-      valueQuantity: { value: 5, unit: 'mmol/L' },
-      interpretation: [{ coding: [{ code: flag }] }],
-    });
-    const results = [
-      result('Creatinine in serum', '2026-11-12', 'N'),
-      result('Potassium in serum', '2026-11-13', 'H'),
-      result('Sodium in urine', '2019-03-01', 'L'),
-    ];
-    await patient.records.upload({ patient: patient.keys.id, records: results.map(prepared) });
-    const rosa = contextOf(patient);
-    const found = async (typed: string) => {
-      const input = { patient: '', keywords: [typed], count: 10 };
-      const { lines, similar } = await recordCalls['record.list'](rosa, input);
-      return [
-        lines.map(({ read }) => phraseText(read!.head, ENGLISH).split(' ')[0]).join(),
-        similar?.words.join(),
-      ];
-    };
-    const opening = vi.spyOn(patient.records, 'openAll');
-    expect(await found('potassium')).toEqual(['Potassium', undefined]);
-    expect(opening.mock.calls.flatMap(([hits]) => hits)).toHaveLength(1);
-    const expected = {
-      creat: ['Creatinine', 'creatinine'],
-      potasium: ['Potassium', 'potassium'],
-      'pota ser high': ['Potassium', 'potassium,serum'],
-      high: ['Potassium', undefined],
-      low: ['Sodium', undefined],
-      '2026-11-12': ['Creatinine', undefined],
-      'ser 13 November 2026': ['Potassium', 'serum'],
-      '2019': ['Sodium', undefined],
-      'sodium serum': ['', undefined],
-      warfarin: ['', ''],
-    };
-    for (const [typed, lines] of Object.entries(expected)) expect(await found(typed), typed).toEqual(lines);
-  });
-
-  it('says when the institution was asked, which sees what matches', async () => {
-    const { network } = clinic;
-    // One category alone: questions go through each month of it.
-    const patient = await admit(network, 'quinn', 'patient');
-    const records = [prepared(allergy('Peanut', { recordedDate: '2026-11-02' }))];
-    await patient.records.upload({ patient: patient.keys.id, records });
-    const search = async (keywords: string[]): Promise<boolean> => {
-      const again = contextOf(network.client(patient.keys));
-      return (await recordCalls['record.list'](again, { patient: '', keywords, count: 10 })).wasAsked;
-    };
-    expect(await search(['peanut'])).toBe(false);
-    network.tampering = { isWithoutLog: true };
-    try {
-      expect([await search(['peanut']), await search([])]).toEqual([true, false]);
-    } finally {
-      network.tampering = {};
     }
   });
 });

@@ -77,6 +77,7 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [isAbsent, setAbsent] = useState(false);
   const look = useAction('doctor.emergency-place');
+  const hint = t('doctor.emergency.name.hint');
   const set = (part: Partial<Values>): void => {
     setProblems((now) => now.filter(({ field }) => !(field in part)));
     onChange({ ...values, ...part });
@@ -104,11 +105,7 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
         patient={values.patient}
         onChange={(patient) => set({ patient, name: '' })}
         problems={problems}
-        naming={{
-          value: values.name,
-          onInput: (name) => set({ name }),
-          hint: t('doctor.emergency.name.hint'),
-        }}
+        naming={{ value: values.name, onInput: (name) => set({ name }), hint }}
       />
       <RadiosField
         name="reason"

@@ -1,3 +1,4 @@
+import '../record/document.css';
 import '../record/record.css';
 import '../public/doors.css';
 import { useEffect, useState } from 'preact/hooks';
@@ -29,7 +30,7 @@ import { ReasonText } from '../parts/reason-text.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
 import { personText } from '../parts/names.ts';
 import { Marks, ReadLine } from '../parts/read-line.tsx';
-import { Receipts } from '../record/receipts.tsx';
+import { PrintButton, Receipts } from '../record/receipts.tsx';
 import { Outcome } from '../parts/outcome.tsx';
 
 /** Asking for access without the patient's consent: a reason, a second person, an end, a review. What runs stands first. */
@@ -58,7 +59,7 @@ export function Page() {
     state.reload();
   };
   return (
-    <Frame title={t('doctor.emergency.title')} lead={t('doctor.emergency.lead')}>
+    <Frame title={t('doctor.emergency.title')} lead={t('doctor.emergency.lead')} isWide={mine.some(isOpen)}>
       {height === undefined || (asked?.phase ?? 'waiting') !== 'waiting' ? null : (
         <Notice tone="good" title={t('doctor.emergency.done')}>
           <CommitLine height={height} />
@@ -96,7 +97,8 @@ export function Page() {
   );
 }
 
-const isMoving = ({ phase }: EmergencyLine): boolean => phase === 'waiting' || phase === 'open';
+const isOpen = ({ phase }: EmergencyLine): boolean => phase === 'open';
+const isMoving = (line: EmergencyLine): boolean => line.phase === 'waiting' || isOpen(line);
 
 /** Somebody vouches, ends or judges it elsewhere: the list follows the blocks while one of them waits or runs. */
 function useNewsOf(isFollowed: boolean, reload: () => void): void {
@@ -149,21 +151,26 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
       )}
       <ReasonText text={line.text} />
       {phase === 'open' && isMine ? (
-        <>
+        <div class="stack sheet">
           {line.expiresAtMs === null ? null : <Countdown untilMs={line.expiresAtMs} onOver={onEnded} />}
           <Outcome of={end} />
           <Outcome of={open} />
           {open.isRunning ? <Loading what={t('doctor.emergency.opening')} /> : null}
           <div class="actions">
-            <Button isBusy={open.isRunning} onClick={() => void show()}>
+            <Button
+              kind={opened === undefined ? 'primary' : 'secondary'}
+              isBusy={open.isRunning}
+              onClick={() => void show()}
+            >
               {t('doctor.emergency.open')}
             </Button>
+            {opened === undefined ? null : <PrintButton />}
             <Button kind="secondary" isBusy={end.isRunning} onClick={() => void stop()}>
               {t('sharing.emergency.end')}
             </Button>
           </div>
           {opened === undefined ? null : <Opened opened={opened} />}
-        </>
+        </div>
       ) : null}
     </li>
   );
@@ -173,7 +180,7 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
 function Opened({ opened }: { opened: EmergencyOpened }) {
   const { summary, records, threshold } = opened;
   return (
-    <div class="stack sheet">
+    <div class="stack">
       {summary === null ? null : <SummarySheet summary={summary} />}
       {records.map(({ id, read, json }) => (
         <Panel key={id}>

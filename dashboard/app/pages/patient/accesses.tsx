@@ -2,6 +2,7 @@ import '../record/record.css';
 import { useState } from 'preact/hooks';
 import {
   Button,
+  Data,
   Empty,
   Notice,
   Page as Frame,
@@ -111,10 +112,14 @@ function Lines({ lines: all }: { lines: readonly AccessLine[] }) {
   );
 }
 
+/** Whose name does not say where they work. */
+const ROLES = ['doctor', 'researcher', 'auditor'] as const;
+
 /** One line, or all of a visit under what they come to. */
 function Visit({ lines }: { lines: readonly AccessLine[] }) {
   const [newest] = lines;
   if (newest === undefined) return null;
+  const role = ROLES.find((one) => one === newest.actorRole);
   const records = [...new Set(lines.flatMap((line) => line.records))];
   return (
     <li>
@@ -123,7 +128,7 @@ function Visit({ lines }: { lines: readonly AccessLine[] }) {
           {actText(newest)}
         </a>
       ) : (
-        <details class="stack">
+        <details>
           <summary class="line-title">{actText({ ...newest, records })}</summary>
           <ul class="lines">
             {lines.map((line) => (
@@ -137,6 +142,11 @@ function Visit({ lines }: { lines: readonly AccessLine[] }) {
       )}
       <span class="line-facts">
         <Time atMs={newest.timeMs} />
+        {role === undefined ? null : (
+          <span>
+            {t(`shell.role.${role}`)}, <Data>{newest.actorHome}</Data>
+          </span>
+        )}
         <Tag tone={newest.certainty === 'word' ? 'busy' : 'plain'}>
           {t(`patient.accesses.certainty.${newest.certainty}`)}
         </Tag>
@@ -144,6 +154,8 @@ function Visit({ lines }: { lines: readonly AccessLine[] }) {
     </li>
   );
 }
+
+const REASONS = ['grant-revoked', 'grant-expired', 'delegate-not-active', 'emergency-over'] as const;
 
 function Refused({ refusals }: { refusals: readonly RefusalLine[] }) {
   if (refusals.length === 0) return null;
@@ -157,7 +169,7 @@ function Refused({ refusals }: { refusals: readonly RefusalLine[] }) {
               name: personText(delegateName, delegate),
               count,
               time: minuteText(lastMs),
-              code,
+              code: t(`patient.accesses.refused.${REASONS.find((one) => one === code) ?? 'other'}`),
             })}
           </li>
         ))}

@@ -25,8 +25,11 @@ export function AddDocument() {
   const [only] = files;
   const choose = (chosen: File[]): void => {
     setFiles(chosen);
-    // Of several each begins with its own name.
-    setTitles(chosen.length > 1 ? chosen.map(titleOf) : titles.slice(0, 1));
+    setProblems([]);
+    // Each begins with its own name, unless the person has said what the only one is.
+    const [typed = ''] = titles;
+    const isSaid = chosen.length === 1 && typed !== '' && (only === undefined || typed !== titleOf(only));
+    setTitles(isSaid || chosen.length === 0 ? [typed] : chosen.map(titleOf));
     // The same each time that the file is chosen: an upload that was broken off is found again in its month.
     if (chosen[0] !== undefined) setDate(dayOf(chosen[0].lastModified));
   };

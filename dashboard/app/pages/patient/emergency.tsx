@@ -73,6 +73,11 @@ function Choice({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
           : t('patient.emergency.off')}
       </p>
       <p class="soft">{t('patient.emergency.what')}</p>
+      {isOn ? (
+        <p>
+          <a href="/account">{t('patient.emergency.card')}</a>
+        </p>
+      ) : null}
       {running === undefined ? null : <Progress step={running.step} label={t('design.commit.waiting')} />}
       {error === undefined ? null : <Failure error={error} />}
       <Agreed height={height} />

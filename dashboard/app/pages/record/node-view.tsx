@@ -1,4 +1,4 @@
-import './record.css';
+import './document.css';
 import { Data, Link, Page as Frame, Panel, ProofLine, Summary } from '../../design/index.ts';
 import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';

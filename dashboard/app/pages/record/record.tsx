@@ -171,7 +171,9 @@ function rowsOf(record: RecordView) {
 
 /** For who looks after the network, or exports to another system. */
 function Technical({ record }: { record: RecordView }) {
-  const { period, read, mediaType, bytes, height, json, attachments } = record;
+  const { period, read, mediaType, bytes, height, json, attachments, file } = record;
+  // That of the document, not of the few lines that name it.
+  const size = file?.bytes ?? (attachments.reduce((sum, one) => sum + one.bytes.length, 0) || bytes);
   return (
     <>
       {json === null && attachments.length === 0 ? <p>{t('record.unshown')}</p> : null}
@@ -186,7 +188,7 @@ function Technical({ record }: { record: RecordView }) {
             { label: t('record.kind'), value: <Data>{read?.type ?? mediaType}</Data> },
             {
               label: t('record.size'),
-              value: t('record.bytes', { count: numberText(bytes) }),
+              value: t('record.bytes', { count: numberText(size) }),
             },
           ]}
         />

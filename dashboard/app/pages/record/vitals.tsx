@@ -27,16 +27,12 @@ export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: s
           ))}
         </div>
       )}
-      {vitals.length < 2 ? null : (
-        <p>
-          <a href={`${base}/series/all`}>{t('clinical.latest.all')}</a>
-        </p>
-      )}
-      {base === '/patient' ? (
-        <p>
+      <div class="actions">
+        {vitals.length < 2 ? null : <a href={`${base}/series/all`}>{t('clinical.latest.all')}</a>}
+        {base === '/patient' ? (
           <a href="/patient/records?category=laboratory">{t('clinical.category.laboratory')}</a>
-        </p>
-      ) : null}
+        ) : null}
+      </div>
     </section>
   );
 }

@@ -63,6 +63,8 @@ export async function auditLines(self: Self): Promise<{ lines: AccessLine[]; hei
     ...(subject === null ? [] : [toHex(subject)]),
   ]);
   const names = await namesOf(client, ids, options);
+  if (lines.some(({ kind }) => kind === 'guardianship.create'))
+    await (await import('./guardians.ts')).nameGuardians(self, names);
   const actors = [...new Map(lines.map(({ actor }) => [toHex(actor), actor])).values()];
   const people = await client.read(actors.map(stateKeys.person), options);
   const own = toHex(patient);

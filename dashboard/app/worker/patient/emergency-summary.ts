@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import { readKitSerial, readKitSince, readSharing, stateKeys } from '#consensus/ledger';
-import type { Hit, OpenedRecord } from '#node/client';
+import type { Hit, OpenedRecord, PhrClient } from '#node/client';
 import { encodeSummary, objectsOf, textOf } from '#node/records';
 import type { Resource, SummaryEntry } from '#node/records';
 import { recordsOf } from '../record/chart.ts';
@@ -23,7 +23,19 @@ export async function writeEmergencySummary(self: Self): Promise<void> {
 }
 
 /** After a change, whoever made it: a summary of yesterday must not tell a stranger that there is no allergy. */
-export async function renewEmergencySummary(self: Self): Promise<void> {
+export function renewEmergencySummary(self: Self): Promise<void> {
+  const turn = (turns.get(self.client) ?? Promise.resolve()).then(() => renew(self));
+  turns.set(
+    self.client,
+    turn.catch(() => undefined),
+  );
+  return turn;
+}
+
+/** One after the other: two that both find none would both write a first. */
+const turns = new WeakMap<PhrClient, Promise<void>>();
+
+async function renew(self: Self): Promise<void> {
   const { client, patient, options } = self;
   const before = await summaryOnRecord(self);
   const resource = await summaryNow(self, before);
@@ -75,7 +87,8 @@ async function seesAll(self: Self, contents: readonly string[]): Promise<boolean
 export async function summaryOnRecord(self: Self): Promise<OpenedRecord | undefined> {
   const init = { categories: ['emergency'], months: ['all'], keywords: [KEYWORD] };
   const { records } = await recordsOf(self, init);
-  return records.find(({ hit }) => hit.amendedBy === null);
+  // Two people may each have written a first one.
+  return records.toSorted((a, b) => b.hit.height - a.hit.height).find(({ hit }) => hit.amendedBy === null);
 }
 
 async function summaryNow(self: Self, before: OpenedRecord | undefined): Promise<Uint8Array> {

@@ -32,6 +32,15 @@ export interface GuardiansView {
   wards: WardLine[];
 }
 
+/** Adds the patient's guardians to names by id: their applications are sealed to the office, which told her who they are. */
+export async function nameGuardians(
+  { client, patient, options }: Self,
+  names: Map<string, string>,
+): Promise<void> {
+  for (const one of await client.guardians.of(patient, options))
+    names.set(toHex(one.guardian), await client.guardians.otherName(one, options));
+}
+
 export async function guardians(context: WorkerContext): Promise<GuardiansView> {
   const self = selfOf(context);
   const { client, patient, options } = self;
