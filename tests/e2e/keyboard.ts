@@ -3,8 +3,12 @@ import type { Locator, Page } from 'playwright-core';
 /** More stops than any page of a journey has. */
 const STOPS_MAX = 200;
 
-/** The key that brings the focus nearer to a control; null when it is there. Of a group Tab reaches one, and arrows the others. */
-function keyTowards(control: Element): string | null {
+/**
+ * The key that brings the focus nearer to a control; null when it is there, undefined when the page has drawn it anew. Of a
+ * group Tab reaches one, and arrows the others.
+ */
+function keyTowards(control: Element): string | null | undefined {
+  if (!control.isConnected) return undefined;
   const here = document.activeElement ?? document.body;
   if (here === control) return null;
   const groupOf = (one: Element): unknown =>
@@ -17,10 +21,13 @@ function keyTowards(control: Element): string | null {
 /** Brings the focus to a control as somebody without a mouse does, once it can be seen and used. */
 async function reach(control: Locator): Promise<void> {
   await control.and(control.page().locator(':not(:disabled, [aria-disabled=true])')).waitFor();
+  // Looked for once: to find it by role and name takes longer than a key.
+  let element = await control.elementHandle();
   for (let stops = 0; stops < STOPS_MAX; stops++) {
-    const key = await control.evaluate(keyTowards);
+    const key = await element?.evaluate(keyTowards);
     if (key === null) return;
-    await control.page().keyboard.press(key);
+    if (key === undefined) element = await control.elementHandle();
+    else await control.page().keyboard.press(key);
   }
   throw new Error(`the keyboard does not reach ${String(control)}`);
 }
