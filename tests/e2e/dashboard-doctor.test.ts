@@ -2,11 +2,12 @@ import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { emptyProfile } from '#node/client';
+import { emptyProfile, isLedgerRefusal } from '#node/client';
 import type { PhrClient, UploadRecord } from '#node/client';
 import { categoryOf, clinicalMonthOf, keywordsOf } from '#node/records';
 import { readings } from '../unit/client/clinic.ts';
 import { DashboardWorld, go, objections, signIn } from './dashboard-world.ts';
+import { press, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 const PASSPHRASE = 'a passphrase of this test';
@@ -148,7 +149,7 @@ describe('a doctor in charge', () => {
     await go(page, `/doctor/patients/${patient}/search`);
     // Whose record it is stands there before anything is looked for.
     await page.getByText('KELLER, Maria').waitFor();
-    await page.getByLabel(say('doctor.search.words')).fill('potassium');
+    await page.getByLabel(say('record.search.words')).fill('potassium');
     await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
     await page.getByRole('heading', { name: '1 record with “potassium”' }).waitFor();
     expect(await page.locator('.proof-line').textContent()).toMatch(
@@ -157,7 +158,7 @@ describe('a doctor in charge', () => {
 
     // The nodes find both by their bucket; what is opened and not in the range is not shown.
     const ask = async (words: string): Promise<void> => {
-      await page.getByLabel(say('doctor.search.words')).fill(words);
+      await page.getByLabel(say('record.search.words')).fill(words);
       await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
     };
     await ask('8310-5=37.94..37.98');
@@ -172,12 +173,12 @@ describe('a doctor in charge', () => {
     await page.getByRole('button', { name: say('doctor.note.action') }).click();
     await page.getByText(say('doctor.note.done')).waitFor();
     await go(page, `/doctor/patients/${patient}/search`);
-    await page.getByLabel(say('doctor.search.words')).fill('palpitations');
+    await page.getByLabel(say('record.search.words')).fill('palpitations');
     await page.getByRole('button', { name: say('doctor.patient.search'), exact: true }).click();
     await page.getByRole('link', { name: 'Telephone call' }).click();
     await page.getByText('Palpitations in the evening.').waitFor();
-    await page.getByRole('link', { name: say('patient.record.node') }).click();
-    await page.getByText(say('patient.node.cipher')).waitFor();
+    await page.getByRole('link', { name: say('record.node') }).click();
+    await page.getByText(say('record.node.cipher')).waitFor();
     expect(await page.locator('main').innerText()).not.toContain('Palpitations');
   });
 
@@ -186,12 +187,12 @@ describe('a doctor in charge', () => {
     await signIn(hers, 'maria', PASSPHRASE);
     await hers.waitForURL((url) => url.pathname === '/patient');
     const write = async (page: Page, text: string): Promise<void> => {
-      await page.getByLabel(say('patient.messages.text')).focus();
+      await page.getByLabel(say('contact.text')).focus();
       await page.keyboard.type(text);
       await page.keyboard.press('Tab');
       await page.keyboard.press('Enter');
       await page.getByRole('log').getByText(text).waitFor();
-      expect(await page.getByLabel(say('patient.messages.text')).inputValue()).toBe('');
+      expect(await page.getByLabel(say('contact.text')).inputValue()).toBe('');
     };
     await hers.getByRole('link', { name: say('doctor.messages.title'), exact: true }).click();
     await hers.getByRole('link', { name: 'Alice Brunner' }).click();
@@ -219,15 +220,15 @@ describe('a doctor in charge', () => {
     await go(alice, `/doctor/delegations/new?patient=${patient}`);
     await next(alice);
     await alice
-      .getByLabel(say('patient.share.who.label'))
+      .getByLabel(say('sharing.new.who.label'))
       .selectOption({ label: 'Bob Okoye (Cardiology, east)' });
     await next(alice);
     await alice.getByLabel(say('clinical.category.laboratory')).check();
     await next(alice);
-    await alice.getByLabel(say('patient.share.message')).fill('Please watch the potassium.');
+    await alice.getByLabel(say('sharing.new.message')).fill('Please watch the potassium.');
     await next(alice);
     expect(await alice.locator('dl.summary').innerText()).toContain('KELLER, Maria');
-    await alice.getByRole('button', { name: say('patient.share.sign') }).click();
+    await alice.getByRole('button', { name: say('sharing.new.sign') }).click();
     await alice.getByText(say('doctor.delegate.done')).waitFor();
 
     const bob = await doctorAt('bob', 'east');
@@ -235,17 +236,16 @@ describe('a doctor in charge', () => {
     await bob.waitForFunction(() => document.title.startsWith('(1) '));
     await bob.getByRole('link', { name: 'KELLER, Maria' }).click();
     await bob.getByText('Please watch the potassium.').waitFor();
-    await bob.getByLabel('Your answer to Alice Brunner').focus();
-    await bob.keyboard.type('Stop the spironolactone.');
-    await bob.keyboard.press('Tab');
-    await bob.keyboard.press('Enter');
+    // One press has opened it.
+    await bob.getByRole('tabpanel').getByText('6.1 mmol/L').waitFor();
+    await bob.getByText('1 record was opened').waitFor();
+    expect(await objections(bob)).toEqual([]);
+    await bob.getByRole('tab', { name: say('doctor.granted.reply') }).click();
+    await type(bob.getByLabel('Your answer to Alice Brunner'), 'Stop the spironolactone.');
+    await press(bob, say('contact.advice.send'));
     await bob.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await bob.waitForFunction(() => !document.title.startsWith('('));
-    await bob.getByRole('button', { name: say('doctor.granted.search') }).click();
-    await bob.getByRole('heading', { name: '1 record found' }).waitFor();
-    await bob.getByRole('button', { name: 'Open it' }).click();
-    await bob.getByText('1 record was opened').waitFor();
-    expect(await bob.getByText('6.1 mmol/L').first().isVisible()).toBe(true);
+    await bob.getByRole('tab', { name: say('clinical.holds') }).click();
     await bob.getByText(say('doctor.opened.details')).click();
     const saving = bob.waitForEvent('download');
     await bob.getByRole('button', { name: say('doctor.opened.receipt') }).click();
@@ -258,17 +258,17 @@ describe('a doctor in charge', () => {
     expect(await sheet.innerText()).toMatch(/Alice Brunner.*north.*read by.*Okoye/s);
     expect(await bob.getByText('6.1 mmol/L').first().isVisible()).toBe(true);
     expect(await bob.getByText(/^Block \d+$/).isVisible()).toBe(true);
-    expect(await bob.getByRole('heading', { name: '1 record found' }).isVisible()).toBe(false);
+    expect(await bob.getByText(say('doctor.opened.details')).isVisible()).toBe(false);
     await bob.emulateMedia({ media: 'screen' });
 
     const { page: stranger, context } = await world.window();
     await stranger.goto('/verify');
     const name = 'receipt.json';
     const file = (buffer: Buffer) => ({ name, mimeType: 'application/json', buffer });
-    await stranger.getByLabel(say('patient.file.title')).setInputFiles(file(readFileSync(receipt)));
+    await stranger.getByLabel(say('record.file.title')).setInputFiles(file(readFileSync(receipt)));
     await stranger.getByText('receipt.json holds').waitFor();
     const changed = readFileSync(receipt, 'utf8').replace(/"height":(\d)/, '"height":9$1');
-    await stranger.getByLabel(say('patient.file.title')).setInputFiles(file(Buffer.from(changed)));
+    await stranger.getByLabel(say('record.file.title')).setInputFiles(file(Buffer.from(changed)));
     await stranger.getByText(say('public.verify.not')).waitFor();
     await context.close();
 
@@ -293,12 +293,17 @@ describe('a doctor in charge', () => {
     await alice.keyboard.press('Enter');
     await alice
       .getByRole('dialog')
-      .getByRole('button', { name: say('patient.sharing.revoke'), exact: true })
+      .getByRole('button', { name: say('sharing.revoke'), exact: true })
       .click();
     await alice.getByText(/^taken back$/).waitFor();
-    await bob.getByRole('button', { name: 'Open it' }).click();
-    await bob.locator('.failure').waitFor();
-    expect(await bob.locator('.failure').innerText()).toContain('grant-revoked');
+    await bob.getByText(say('doctor.granted.over')).first().waitFor();
+    await bob.getByText('6.1 mmol/L').waitFor({ state: 'detached' });
+    // It is not only the page that refuses.
+    const { sharing } = await world.client('bob', 'east');
+    const [grant] = await sharing.received();
+    await expect(sharing.search({ grant: grant!.id, keywords: '*' })).rejects.toSatisfy((error) =>
+      isLedgerRefusal(error, 'grant-revoked'),
+    );
     await bob.context().close();
     await alice.context().close();
   });
@@ -324,17 +329,13 @@ describe('a doctor in charge', () => {
     const alice = await doctorAt('alice', 'north');
     await alice.getByRole('link', { name: '1 request to see a patient’s data' }).click();
     await alice.getByText('Second opinion on the potassium.').waitFor();
-    await alice.getByRole('button', { name: say('patient.request.refuse') }).click();
-    await alice.getByLabel(say('patient.request.reason')).fill('Please ask the patient herself.');
+    await alice.getByRole('button', { name: say('sharing.request.refuse') }).click();
+    await alice.getByLabel(say('sharing.request.reason')).fill('Please ask the patient herself.');
     await alice
       .getByRole('dialog')
-      .getByRole('button', { name: say('patient.request.refuse') })
+      .getByRole('button', { name: say('sharing.request.refuse') })
       .click();
-    await alice
-      .getByText('Nobody waits')
-      .or(alice.getByText(say('patient.requests.status.refused')))
-      .first()
-      .waitFor();
+    await alice.getByText(say('sharing.request.status.refused')).first().waitFor();
     await go(bob, '/doctor/requests');
     await bob.getByText('Please ask the patient herself.').waitFor();
     await alice.context().close();
@@ -378,7 +379,7 @@ describe('a doctor in charge', () => {
     expect(lines.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['emergency.request', 'emergency.countersign']),
     );
-    await bob.getByRole('button', { name: say('patient.emergency.end') }).click();
+    await bob.getByRole('button', { name: say('sharing.emergency.end') }).click();
     await bob.getByText('Emergency access is running').waitFor({ state: 'detached' });
     await bob.context().close();
   });

@@ -20,7 +20,7 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
     await follow('LINDQVIST, Ove');
     await doctor.locator('.patient-banner').waitFor();
     await hit(doctor.locator('main a[href$="/search"]'));
-    await type(say('doctor.search.words'), 'hypertension');
+    await type(say('record.search.words'), 'hypertension');
     await enter();
     await doctor.getByRole('heading', { name: /records? with “hypertension”/ }).waitFor();
   });

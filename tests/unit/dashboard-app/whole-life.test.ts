@@ -1,11 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { normaliseKeyword, toHex } from '#crypto';
-import type { OpenedRecord, PhrClient, UploadRecord } from '#node/client';
+import type { OpenedRecord, PhrClient } from '#node/client';
 import {
   bannerLines,
-  categoryOf,
-  clinicalMonthOf,
   ENGLISH,
   holdingsOf,
   keyEntryOf,
@@ -26,29 +24,12 @@ import type { BannerView, HoldingView } from '../../../dashboard/app/worker/reco
 import { summaryIn } from '../../../dashboard/app/worker/record/summary.ts';
 import { admit, openClinic } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
+import { allergy, contextOf, prepared } from './in-the-worker.ts';
 import { until } from '../../until.ts';
 
 const CATEGORY_SYSTEM = 'http://terminology.hl7.org/CodeSystem/observation-category';
 const FIXTURES = new URL('../../fixtures/fhir/', import.meta.url);
 
-const contextOf = (client: PhrClient, role = 'patient'): WorkerContext =>
-  ({
-    signedIn: () => ({ client, person: { id: toHex(client.keys.id), role, name: '' } }),
-    signal: new AbortController().signal,
-    progress: () => undefined,
-    part: () => undefined,
-  }) as unknown as WorkerContext;
-
-const prepared = (resource: object): UploadRecord => {
-  const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
-  const bytes = new TextEncoder().encode(JSON.stringify(resource));
-  return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
-};
-const allergy = (text: string, more: object = {}) => ({
-  resourceType: 'AllergyIntolerance',
-  code: { text },
-  ...more,
-});
 const NONE_KNOWN = allergy('No known allergy', {
   code: { coding: [{ system: 'http://snomed.info/sct', code: '716186003' }] },
 });
@@ -131,8 +112,21 @@ describe('an emergency summary', () => {
   it('is written anew when the doctor looks at what somebody wrote with another program', async () => {
     await write(clinic.maria, allergy('Latex', { recordedDate: '2026-12-01' }));
     expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
-    await doctorCalls['doctor.patient'](contextOf(clinic.alice), { patient: toHex(clinic.maria.keys.id) });
+    await recordCalls['record.holds'](contextOf(clinic.alice, 'doctor'), {
+      patient: toHex(clinic.maria.keys.id),
+    });
     await until(async () => expect(linesIn((await summary()).sections)['allergies']).toHaveLength(2));
+  });
+
+  it('is written once when two pages find that there is none', async () => {
+    const client = await admit(clinic.network, 'sara', 'patient');
+    const patient = client.keys.id;
+    await client.records.upload({ patient, records: [prepared(allergy('Latex'))] });
+    await client.emergencies.optIn({ patient });
+    const self = { client, patient, options: contextOf(client) as never };
+    await Promise.all([keep(self), keep(self)]);
+    const { hits } = await client.records.search({ patient, categories: ['emergency'], keywords: '*' });
+    expect(hits).toHaveLength(1);
   });
 
   it('can be read by who has to help although keys were renewed since it was laid down', async () => {
@@ -181,10 +175,9 @@ describe('an emergency summary', () => {
 
 describe('what the doctor in charge sees above the record', () => {
   it('is the allergy of 1961, although an old record says that there is none, and the newest at once', async () => {
-    const alice = contextOf(clinic.alice);
+    const alice = contextOf(clinic.alice, 'doctor');
     const patient = toHex(clinic.maria.keys.id);
-    const seen = async () =>
-      allergiesIn((await doctorCalls['doctor.patient'](alice, { patient })).holds.banner);
+    const seen = async () => allergiesIn((await recordCalls['record.holds'](alice, { patient })).banner);
     expect(await seen()).toMatch(/^Allergies: .*Amoxicillin/);
     await write(clinic.maria, allergy('Peanut', { criticality: 'high', recordedDate: '2026-12-02' }));
     expect(await seen()).toMatch(/^Allergies: Peanut \(high risk\).*Amoxicillin/);
@@ -271,41 +264,40 @@ describe('a share that is too large for one grant', () => {
         { id: grant, state: 'running', message: 'Please call her.', person, categories },
       ]);
       expect(await clinic.bob.sharing.received()).toHaveLength(3);
-      const { sections, banner } = await doctorCalls['doctor.shared-holds'](bob, { grant });
+      const shared = { patient: '', grant };
+      const { sections, banner } = await recordCalls['record.holds'](bob, shared);
       expect(banner.name).toBe('KELLER, Maria');
       expect(linesIn(sections)['allergies']?.join()).toContain('Latex');
       expect(linesIn(sections)['conditions']?.join()).toContain('Type 1 diabetes');
+      expect(banner.gap).toBe('unshared');
+      // The same reader as her own: a list, a search and a record's page, and nothing that is not shared.
+      const list = async (...keywords: string[]) =>
+        (await recordCalls['record.list'](bob, { ...shared, keywords, count: 60 })).lines;
+      const [latex] = await list('late');
+      const page = { ...shared, record: latex!.id };
+      expect((await recordCalls['record.open'](bob, page)).json).toContain('Latex');
+      expect(await list('warfarin')).toEqual([]);
+      const [warfarin] = (
+        await recordCalls['record.list'](maria, { patient: '', keywords: ['warfarin'], count: 1 })
+      ).lines;
+      await expect(recordCalls['record.open'](bob, { ...page, record: warfarin!.id })).rejects.toMatchObject({
+        code: 'not-found',
+      });
+      await expect(entryCalls['entry.strike'](bob, { ...page, patient })).rejects.toMatchObject({
+        code: 'no-access',
+      });
       expect(await patientCalls['patient.grants'](maria, undefined)).toMatchObject([
         { id: grant, months: expect.anything() },
       ]);
       await patientCalls['patient.revoke'](maria, { grant });
       expect(await shares()).toMatchObject([{ id: grant, state: 'revoked' }]);
+      // Not even what he had opened.
+      await expect(recordCalls['record.open'](bob, page)).rejects.toMatchObject({ code: 'no-access' });
       expect((await clinic.bob.sharing.received()).every(({ revokedHeight }) => revokedHeight !== null)).toBe(
         true,
       );
     } finally {
       vi.useRealTimers();
-    }
-  });
-});
-
-describe('a search for a word', () => {
-  it('says when the institution was asked, which sees what matches', async () => {
-    const { network } = clinic;
-    // One category alone: questions go through each month of it.
-    const patient = await admit(network, 'quinn', 'patient');
-    const records = [prepared(allergy('Peanut', { recordedDate: '2026-11-02' }))];
-    await patient.records.upload({ patient: patient.keys.id, records });
-    const search = async (keywords: string[]): Promise<boolean> => {
-      const again = contextOf(network.client(patient.keys));
-      return (await recordCalls['record.list'](again, { patient: '', keywords, count: 10 })).wasAsked;
-    };
-    expect(await search(['peanut'])).toBe(false);
-    network.tampering = { isWithoutLog: true };
-    try {
-      expect([await search(['peanut']), await search([])]).toEqual([true, false]);
-    } finally {
-      network.tampering = {};
     }
   });
 });

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Button, Empty, Link, Notice, Page as Frame, PatientBanner } from '../../design/index.ts';
+import { Button, Empty, Link, Notice, Page as Frame } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { CallState } from '../../state/use-call.ts';
@@ -7,8 +7,7 @@ import { call } from '../../worker/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { personText } from '../parts/names.ts';
-import { placeOf } from '../record/place.ts';
-import { RecordReady } from '../record/record-ready.tsx';
+import { RecordBanner } from '../record/record-banner.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { MessageForm } from './message-form.tsx';
 import { Talk } from './talk.tsx';
@@ -29,10 +28,10 @@ export function ConversationPage({ person }: { person: string }) {
   const name = personText(talk?.name ?? '', person);
   return (
     <Frame
-      title={talk === undefined ? t('patient.messages.title') : t('patient.messages.with', { name })}
-      lead={isDoctor ? undefined : t('patient.messages.urgent.patient')}
+      title={talk === undefined ? t('contact.title') : t('contact.with', { name })}
+      lead={isDoctor ? undefined : t('contact.urgent.patient')}
     >
-      {isDoctor ? <Whose patient={person} /> : null}
+      {isDoctor ? <RecordBanner patient={person} /> : null}
       {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
         <Ready state={state}>
           {(ready) => <Messages talk={ready} name={name} onOlder={() => setCount(count + SHOWN)} />}
@@ -47,23 +46,13 @@ export function ConversationPage({ person }: { person: string }) {
         />
       ) : (
         <Notice>
-          <p>{t('patient.messages.over.text', { name })}</p>
+          <p>{t('contact.over.text', { name })}</p>
         </Notice>
       )}
       <p>
-        <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('patient.messages.back')}</Link>
+        <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('contact.back')}</Link>
       </p>
     </Frame>
-  );
-}
-
-/** Nobody advises somebody without her allergies before the eyes. */
-function Whose({ patient }: { patient: string }) {
-  const state = useCall('doctor.patient', { patient });
-  return (
-    <RecordReady state={state} place={placeOf({ patient })}>
-      {({ holds }) => <PatientBanner banner={holds.banner} />}
-    </RecordReady>
   );
 }
 
@@ -95,8 +84,8 @@ function Messages(props: { talk: Conversation; name: string; onOlder: () => void
   const { talk, name, onOlder } = props;
   if (talk.messages.length === 0) {
     return (
-      <Empty title={t('patient.messages.empty')}>
-        <p>{t('patient.messages.empty.text')}</p>
+      <Empty title={t('contact.empty')}>
+        <p>{t('contact.empty.text')}</p>
       </Empty>
     );
   }
@@ -104,7 +93,7 @@ function Messages(props: { talk: Conversation; name: string; onOlder: () => void
     <>
       {talk.left === 0 ? null : (
         <Button kind="secondary" onClick={onOlder}>
-          {t('patient.messages.older', { count: talk.left })}
+          {t('contact.older', { count: talk.left })}
         </Button>
       )}
       <Talk said={talk.messages} name={name} />

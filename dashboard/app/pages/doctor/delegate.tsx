@@ -3,11 +3,9 @@ import {
   CommitLine,
   Data,
   Empty,
-  Failure,
   Link,
   Notice,
   Page as Frame,
-  Progress,
   SelectField,
   Steps,
 } from '../../design/index.ts';
@@ -23,6 +21,7 @@ import { defaultShare } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
 import { recipientText, shareInputOf, shareSteps } from '../parts/share-steps.tsx';
 import { patientText } from '../parts/names.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 interface Values extends ShareValues {
   patient: string;
@@ -96,21 +95,14 @@ function Wizard({
         initial={initial}
         startAt={known ? 1 : 0}
         onChange={(values) => setPatient(values.patient)}
-        submitLabel={t('patient.share.sign')}
+        submitLabel={t('sharing.new.sign')}
         onSubmit={(values) => void submit(values)}
         isBusy={delegate.isRunning}
         onCancel={() => navigate('/doctor/delegations')}
         beforeSubmit={({ delegate: chosen }) => (
           <Before recipient={recipients.find(({ id }) => id === chosen)} />
         )}
-        outcome={
-          <>
-            {delegate.isRunning ? (
-              <Progress step={delegate.step} label={t('doctor.delegate.working')} />
-            ) : null}
-            {delegate.error === undefined ? null : <Failure error={delegate.error} />}
-          </>
-        }
+        outcome={<Outcome of={delegate} working={t('doctor.delegate.working')} />}
       />
     </>
   );
@@ -145,7 +137,7 @@ function patientStep(patients: readonly PatientLine[]): Step<Values> {
 
 function Before({ recipient }: { recipient: Recipient | undefined }) {
   return (
-    <Notice title={t('patient.share.before')}>
+    <Notice title={t('sharing.new.before')}>
       <ul>
         <li>
           {t('doctor.delegate.before.does', {
@@ -153,7 +145,7 @@ function Before({ recipient }: { recipient: Recipient | undefined }) {
           })}
         </li>
         <li>{t('doctor.delegate.before.sees')}</li>
-        <li>{t('patient.share.before.not')}</li>
+        <li>{t('sharing.new.before.not')}</li>
       </ul>
     </Notice>
   );
@@ -163,7 +155,7 @@ function Signed({ height, isOnRecord }: { height: number; isOnRecord: boolean })
   return (
     <Notice tone="good" title={t('doctor.delegate.done')}>
       <CommitLine height={height} />
-      {isOnRecord ? null : <p>{t('patient.share.done.copy')}</p>}
+      {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
       <p>
         <Link to="/doctor/delegations">{t('doctor.delegations.title')}</Link>
       </p>

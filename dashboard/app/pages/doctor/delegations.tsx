@@ -27,7 +27,7 @@ export function Page() {
         </Link>
       }
     >
-      <Agreed height={height} what={t('patient.sharing.revoked')} />
+      <Agreed height={height} what={t('sharing.revoked')} />
       <Ready state={state}>
         {(all) =>
           all.length === 0 ? (
@@ -69,9 +69,9 @@ function List(props: {
   unread: Unread;
   onEnd?: (delegation: Delegation) => void;
 }) {
+  if (props.delegations.length === 0) return null;
   return (
     <Panel title={props.title}>
-      {props.delegations.length === 0 ? <p class="soft">{t('design.none')}</p> : null}
       <ul class="lines">
         {props.delegations.map((one) => (
           <Line key={one.id} one={one} unread={props.unread[one.id]} onEnd={props.onEnd} />
@@ -105,16 +105,16 @@ function Line(props: {
         </span>
       </span>
       <p class="soft small">
-        {one.categories.length === 0 ? t('patient.sharing.what.unknown') : categoryNames(one.categories)}
+        {one.categories.length === 0 ? t('sharing.what.unknown') : categoryNames(one.categories)}
       </p>
       {onEnd === undefined ? null : (
         <div class="actions">
           <Button
             kind="danger"
-            label={`${t('patient.sharing.revoke')}: ${personText(one.delegateName, one.delegate)}`}
+            label={`${t('sharing.revoke')}: ${personText(one.delegateName, one.delegate)}`}
             onClick={() => onEnd(one)}
           >
-            {t('patient.sharing.revoke')}
+            {t('sharing.revoke')}
           </Button>
         </div>
       )}
@@ -131,5 +131,5 @@ function Line(props: {
 
 export function StateTag({ state }: { state: Delegation['state'] }) {
   if (state === 'running') return <Tag tone="good">{t('doctor.delegations.state.running')}</Tag>;
-  return <Tag>{state === 'over' ? t('patient.sharing.state.over') : t('patient.sharing.state.revoked')}</Tag>;
+  return <Tag>{state === 'over' ? t('sharing.state.over') : t('sharing.state.revoked')}</Tag>;
 }

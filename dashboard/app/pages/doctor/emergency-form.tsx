@@ -2,14 +2,11 @@ import { useState } from 'preact/hooks';
 import {
   Button,
   ErrorSummary,
-  Failure,
   Notice,
   Panel,
-  Progress,
   RadiosField,
   SelectField,
   TextArea,
-  TextField,
 } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { query } from '../../router/location.ts';
@@ -19,6 +16,7 @@ import { t } from '../../words/translate.ts';
 import { useWraps } from '../account/account-name.ts';
 import { Confirm } from '../account/confirm.tsx';
 import { PatientChoice } from './patient-choice.tsx';
+import { Outcome } from '../parts/outcome.tsx';
 
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
 const HOURS = ['4', '12', '24', '72'] as const;
@@ -54,8 +52,7 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
       {isChecked ? (
         <>
           <Confirm name={account.name} why={t('doctor.emergency.confirm')} onConfirmed={() => void run()} />
-          {ask.isRunning ? <Progress step={ask.step} label={t('doctor.emergency.working')} /> : null}
-          {ask.error === undefined ? null : <Failure error={ask.error} />}
+          <Outcome of={ask} working={t('doctor.emergency.working')} />
           <Button kind="quiet" onClick={() => setChecked(false)}>
             {t('design.back')}
           </Button>
@@ -80,6 +77,7 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [isAbsent, setAbsent] = useState(false);
   const look = useAction('doctor.emergency-place');
+  const hint = t('doctor.emergency.name.hint');
   const set = (part: Partial<Values>): void => {
     setProblems((now) => now.filter(({ field }) => !(field in part)));
     onChange({ ...values, ...part });
@@ -107,7 +105,7 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
         patient={values.patient}
         onChange={(patient) => set({ patient, name: '' })}
         problems={problems}
-        unnamed={<NameField value={values.name} onInput={(name) => set({ name })} />}
+        naming={{ value: values.name, onInput: (name) => set({ name }), hint }}
       />
       <RadiosField
         name="reason"
@@ -136,7 +134,7 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
           label: t('doctor.emergency.hours.count', { count: Number(value) }),
         }))}
       />
-      {look.error === undefined ? null : <Failure error={look.error} />}
+      <Outcome of={look} />
       <div class="actions">
         <Button type="submit" isBusy={look.isRunning}>
           {t('design.continue')}
@@ -145,17 +143,6 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
     </form>
   );
 }
-
-const NameField = (props: { value: string; onInput: (name: string) => void }) => (
-  <TextField
-    name="name"
-    label={t('doctor.emergency.name')}
-    hint={t('doctor.emergency.name.hint')}
-    isOptional
-    lengthMax={120}
-    {...props}
-  />
-);
 
 const reasonText = (reason: (typeof REASONS)[number]): string =>
   reason === 'DISASTER' ? t('doctor.emergency.reason.disaster') : purposeName(reason);

@@ -1,3 +1,4 @@
+import '../record/document.css';
 import '../record/record.css';
 import '../public/doors.css';
 import { useEffect, useState } from 'preact/hooks';
@@ -6,8 +7,6 @@ import {
   Agreed,
   CommitLine,
   Data,
-  Empty,
-  Failure,
   Loading,
   Notice,
   Page as Frame,
@@ -19,10 +18,10 @@ import { blocks } from '../../state/network.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { CallState } from '../../state/use-call.ts';
 import type { EmergencyOpened } from '../../worker/doctor/emergency.ts';
 import type { EmergencyLine } from '../../worker/emergencies.ts';
 import { purposeName } from '../../words/clinical/names.ts';
+import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 import { More, STEP } from '../parts/more.tsx';
 import { SummarySheet } from '../parts/summary-sheet.tsx';
@@ -30,112 +29,82 @@ import { Ready } from '../parts/ready.tsx';
 import { ReasonText } from '../parts/reason-text.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
 import { personText } from '../parts/names.ts';
-import { OpenedShare } from './opened-share.tsx';
+import { Marks, ReadLine } from '../parts/read-line.tsx';
+import { PrintButton, Receipts } from '../record/receipts.tsx';
+import { Outcome } from '../parts/outcome.tsx';
 
-/** Asking for access without the patient's consent: a reason, a second person, an end, a review. */
+/** Asking for access without the patient's consent: a reason, a second person, an end, a review. What runs stands first. */
 export function Page() {
   const [limit, setLimit] = useState(STEP);
   const state = useCall('doctor.emergencies', { limit });
   const [height, setHeight] = useState<number>();
   const [endedHeight, setEndedHeight] = useState<number>();
-  useNewsOf(state);
-  const asked =
-    state.kind === 'ready'
-      ? state.value.lines.find(({ requestedHeight }) => requestedHeight === height)
-      : undefined;
-  // The list from before would say that she asked for none.
-  const isAwaited =
-    height !== undefined && asked === undefined && state.kind === 'ready' && state.isReloading;
-  const isDecided = asked !== undefined && asked.phase !== 'waiting';
+  const lines = state.kind === 'ready' ? state.value.lines : [];
+  useNewsOf(lines.some(isMoving), state.reload);
+  const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
+  const mine = lines.filter(({ doctor }) => doctor === me);
+  const asked = lines.find(({ requestedHeight }) => requestedHeight === height);
+  const list = (title: string, some: readonly EmergencyLine[]) =>
+    some.length === 0 ? null : (
+      <Panel title={title}>
+        <ul class="lines">
+          {some.map((line) => (
+            <Line key={line.id} line={line} isMine={line.doctor === me} onEnded={noting(setEndedHeight)} />
+          ))}
+        </ul>
+      </Panel>
+    );
+  const noting = (note: (height?: number) => void) => (at?: number) => {
+    note(at);
+    state.reload();
+  };
   return (
-    <Frame title={t('doctor.emergency.title')} lead={t('doctor.emergency.lead')}>
-      <ol class="numbered">
-        {(['one', 'two', 'three', 'four'] as const).map((step) => (
-          <li key={step}>{t(`doctor.emergency.${step}`)}</li>
-        ))}
-      </ol>
-      {height === undefined ? (
-        <EmergencyForm
-          onAsked={(next) => {
-            setHeight(next);
-            state.reload();
-          }}
-        />
-      ) : (
+    <Frame title={t('doctor.emergency.title')} lead={t('doctor.emergency.lead')} isWide={mine.some(isOpen)}>
+      {height === undefined || (asked?.phase ?? 'waiting') !== 'waiting' ? null : (
         <Notice tone="good" title={t('doctor.emergency.done')}>
           <CommitLine height={height} />
-          {isDecided ? null : <p>{t('doctor.emergency.done.text')}</p>}
+          <p>{t('doctor.emergency.done.text')}</p>
         </Notice>
       )}
-      <h2>{t('doctor.emergency.mine')}</h2>
       <Agreed height={endedHeight} />
+      {list(t('doctor.emergency.now'), mine.filter(isMoving))}
+      {height === undefined ? (
+        <>
+          <ol class="numbered">
+            {(['one', 'two', 'three', 'four'] as const).map((step) => (
+              <li key={step}>{t(`doctor.emergency.${step}`)}</li>
+            ))}
+          </ol>
+          <EmergencyForm onAsked={noting(setHeight)} />
+        </>
+      ) : null}
       <Ready state={state}>
-        {({ lines, older }) =>
-          isAwaited ? (
-            <Loading />
-          ) : (
-            <>
-              {lines.length === 0 ? (
-                <Empty title={t('doctor.emergency.none')} />
-              ) : (
-                <Lines
-                  lines={lines}
-                  onEnded={(at) => {
-                    setEndedHeight(at);
-                    state.reload();
-                  }}
-                />
-              )}
-              <More older={older} onMore={() => setLimit(limit + STEP)} />
-            </>
-          )
-        }
+        {({ older }) => (
+          <>
+            {list(
+              t('doctor.emergency.mine'),
+              mine.filter((line) => !isMoving(line)),
+            )}
+            {list(
+              t('doctor.emergency.others'),
+              lines.filter((line) => !mine.includes(line)),
+            )}
+            <More older={older} onMore={() => setLimit(limit + STEP)} />
+          </>
+        )}
       </Ready>
     </Frame>
   );
 }
 
-/** Her own first, then those that others asked for of her patients. */
-function Lines({ lines, onEnded }: { lines: EmergencyLine[]; onEnded: (height?: number) => void }) {
-  const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
-  const mine = lines.filter(({ doctor }) => doctor === me);
-  const others = lines.filter(({ doctor }) => doctor !== me);
-  return (
-    <>
-      {mine.length === 0 ? (
-        <p class="soft">{t('doctor.emergency.none')}</p>
-      ) : (
-        <Panel>
-          <ul class="lines">
-            {mine.map((line) => (
-              <Line key={line.id} line={line} isMine onEnded={onEnded} />
-            ))}
-          </ul>
-        </Panel>
-      )}
-      {others.length === 0 ? null : (
-        <>
-          <h2>{t('doctor.emergency.others')}</h2>
-          <Panel>
-            <ul class="lines">
-              {others.map((line) => (
-                <Line key={line.id} line={line} isMine={false} onEnded={onEnded} />
-              ))}
-            </ul>
-          </Panel>
-        </>
-      )}
-    </>
-  );
-}
+const isOpen = ({ phase }: EmergencyLine): boolean => phase === 'open';
+const isMoving = (line: EmergencyLine): boolean => line.phase === 'waiting' || isOpen(line);
 
 /** Somebody vouches, ends or judges it elsewhere: the list follows the blocks while one of them waits or runs. */
-function useNewsOf(state: CallState<{ lines: EmergencyLine[] }>): void {
+function useNewsOf(isFollowed: boolean, reload: () => void): void {
   const newest = blocks.value[0]?.height;
-  const isMoving =
-    state.kind === 'ready' && state.value.lines.some(({ phase }) => phase === 'waiting' || phase === 'open');
   useEffect(() => {
-    if (newest !== undefined && isMoving) state.reload();
+    if (newest !== undefined && isFollowed) reload();
   }, [newest]);
 }
 
@@ -159,7 +128,7 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
       </span>
       <span class="line-end">
         <Tag tone={phase === 'open' ? 'halt' : phase === 'waiting' ? 'wait' : 'plain'}>
-          {phase === undefined ? <Data>{line.phase}</Data> : t(`patient.emergency.phase.${phase}`)}
+          {phase === undefined ? <Data>{line.phase}</Data> : t(`sharing.emergency.phase.${phase}`)}
         </Tag>
       </span>
       <span class="line-facts">
@@ -171,7 +140,7 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
           </span>
         )}
         {line.verdict === 'justified' || line.verdict === 'not-justified' ? (
-          <span>{t(`patient.emergency.verdict.${line.verdict}`)}</span>
+          <span>{t(`sharing.emergency.verdict.${line.verdict}`)}</span>
         ) : null}
       </span>
       {isMine ? null : (
@@ -182,21 +151,26 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
       )}
       <ReasonText text={line.text} />
       {phase === 'open' && isMine ? (
-        <>
+        <div class="stack sheet">
           {line.expiresAtMs === null ? null : <Countdown untilMs={line.expiresAtMs} onOver={onEnded} />}
-          {end.error === undefined ? null : <Failure error={end.error} />}
-          {open.error === undefined ? null : <Failure error={open.error} />}
+          <Outcome of={end} />
+          <Outcome of={open} />
           {open.isRunning ? <Loading what={t('doctor.emergency.opening')} /> : null}
           <div class="actions">
-            <Button isBusy={open.isRunning} onClick={() => void show()}>
+            <Button
+              kind={opened === undefined ? 'primary' : 'secondary'}
+              isBusy={open.isRunning}
+              onClick={() => void show()}
+            >
               {t('doctor.emergency.open')}
             </Button>
+            {opened === undefined ? null : <PrintButton />}
             <Button kind="secondary" isBusy={end.isRunning} onClick={() => void stop()}>
-              {t('patient.emergency.end')}
+              {t('sharing.emergency.end')}
             </Button>
           </div>
           {opened === undefined ? null : <Opened opened={opened} />}
-        </>
+        </div>
       ) : null}
     </li>
   );
@@ -204,11 +178,33 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
 
 /** What saves a life first, the proof of how it was opened last. */
 function Opened({ opened }: { opened: EmergencyOpened }) {
-  const { summary, threshold } = opened;
+  const { summary, records, threshold } = opened;
   return (
-    <div class="stack sheet">
+    <div class="stack">
       {summary === null ? null : <SummarySheet summary={summary} />}
-      <OpenedShare opened={opened} threshold={threshold} isEmergency shown={summary === null ? 0 : 1} />
+      {records.map(({ id, read, json }) => (
+        <Panel key={id}>
+          <ul class="lines">
+            <li>
+              {read === null ? t('clinical.untitled') : <ReadLine read={read} />}
+              {read === null ? null : (
+                <span class="line-facts">
+                  {said(read.time)} <Marks read={read} />
+                </span>
+              )}
+            </li>
+          </ul>
+          {json === '' ? null : (
+            <details>
+              <summary>{t('record.source.show')}</summary>
+              <pre class="source" dir="ltr" tabIndex={0} translate={false}>
+                {json}
+              </pre>
+            </details>
+          )}
+        </Panel>
+      ))}
+      <Receipts opened={opened} text={t('doctor.opened.emergency', { threshold })} />
     </div>
   );
 }

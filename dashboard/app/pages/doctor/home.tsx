@@ -82,7 +82,7 @@ function Waiting({ view }: { view: DoctorHome }) {
         {/* Counted when the page stands: nothing moves away under a finger. */}
         {messages === 0 ? null : (
           <li>
-            <Link to="/doctor/messages">{t('patient.messages.unread', { count: messages })}</Link>
+            <Link to="/doctor/messages">{t('clinical.unread', { count: messages })}</Link>
           </li>
         )}
         {answers === 0 ? null : (
@@ -128,7 +128,7 @@ function WorkList({ work }: { work: readonly WorkLine[] }) {
             abnormal === 0 ? (
               t('design.none')
             ) : (
-              <Link to={`/doctor/patients/${id}/search?words=flag:abnormal`}>
+              <Link to={`/doctor/patients/${id}/search?words=abnormal`}>
                 <Tag tone="halt">{t('doctor.home.abnormal', { count: abnormal })}</Tag>
               </Link>
             ),
@@ -143,7 +143,7 @@ function WorkList({ work }: { work: readonly WorkLine[] }) {
             ) : (
               <>
                 {t('doctor.home.fresh', { count: fresh })}
-                <span class="soft small"> {categoryNames(categories)}</span>
+                <div class="soft small">{categoryNames(categories)}</div>
               </>
             ),
         },

@@ -5,8 +5,6 @@ import {
   Button,
   Data,
   Dialog,
-  Empty,
-  Failure,
   Link,
   Page as Frame,
   Panel,
@@ -24,6 +22,7 @@ import { statusText } from '../parts/request-status.ts';
 import { personText } from '../parts/names.ts';
 import { useQuestion } from '../../state/use-question.ts';
 import type { Asking } from '../../state/use-question.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 /** What others ask of this doctor, and what she asked of others. */
 export function Page() {
@@ -74,7 +73,7 @@ function List(props: {
   return (
     <Panel title={props.title}>
       {props.requests.length === 0 ? (
-        <Empty title={props.empty} />
+        <p class="soft">{props.empty}</p>
       ) : (
         <ul class="lines">
           {props.requests.map((request) => (
@@ -97,11 +96,12 @@ function Line({
 }) {
   const { other, otherName, otherHome, patient, patientName, status, timeMs, message, reason, grant } =
     request;
+  const about = patientName || t('doctor.requests.unnamed');
   const tone = Object.hasOwn(TONES, status) ? TONES[status as keyof typeof TONES] : 'plain';
   return (
     <li>
       <span class="line-title">
-        <Data>{personText(otherName, other)}</Data>
+        <Data>{patient === other ? about : personText(otherName, other)}</Data>
         {otherHome === '' ? null : <span class="soft">, {<Data>{otherHome}</Data>}</span>}
       </span>
       <span class="line-end">
@@ -112,7 +112,7 @@ function Line({
           <span>{t('doctor.requests.own')}</span>
         ) : (
           <span>
-            {t('doctor.requests.about')} <Data>{personText(patientName, patient)}</Data>
+            {t('doctor.requests.about')} <Data>{about}</Data>
           </span>
         )}
         <Time atMs={timeMs} />
@@ -138,10 +138,10 @@ function Line({
             kind="primary"
             to={`/doctor/delegations/new?patient=${patient}&request=${request.id}&to=${other}`}
           >
-            {t('patient.request.approve')}
+            {t('sharing.request.approve')}
           </Link>
           <Button kind="secondary" onClick={() => onRefuse(request)}>
-            {t('patient.request.refuse')}
+            {t('sharing.request.refuse')}
           </Button>
         </div>
       ) : null}
@@ -168,17 +168,17 @@ function Refuse(props: Pick<Asking<never>, 'onClose' | 'onDone'> & { request: Do
     >
       <TextArea
         name="reason"
-        label={t('patient.request.reason')}
-        hint={t('patient.request.reason.hint')}
+        label={t('sharing.request.reason')}
+        hint={t('sharing.request.reason.hint')}
         value={reason}
         onInput={setReason}
         lengthMax={1000}
-        problems={isMissing ? [{ field: 'reason', text: t('patient.request.reason.wrong') }] : []}
+        problems={isMissing ? [{ field: 'reason', text: t('sharing.request.reason.wrong') }] : []}
       />
-      {refuse.error === undefined ? null : <Failure error={refuse.error} />}
+      <Outcome of={refuse} />
       <div class="actions">
         <Button kind="danger" isBusy={refuse.isRunning} onClick={() => void run()}>
-          {t('patient.request.refuse')}
+          {t('sharing.request.refuse')}
         </Button>
       </div>
     </Dialog>

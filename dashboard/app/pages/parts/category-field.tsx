@@ -8,17 +8,22 @@ const CODES = Object.keys(clinical)
   .filter((key) => key.startsWith(PREFIX))
   .map((key) => key.slice(PREFIX.length));
 
-/** Which part of a record is looked at: one category, or all, which is the empty one. Words: section `patient`. */
-export function CategoryField({ value, onChange }: { value: string; onChange: (value: string) => void }) {
+/** Which part of a record is looked at: one category, or all, which is the empty one. Words: section `record`. */
+export function CategoryField(props: {
+  value: string;
+  onChange: (value: string) => void;
+  among?: readonly string[] | undefined;
+}) {
+  const { value, onChange, among = CODES } = props;
   return (
     <SelectField
       name="category"
-      label={t('patient.records.filter')}
+      label={t('record.list.filter')}
       value={value}
       onChange={onChange}
       options={[
-        { value: '', label: t('patient.records.everything') },
-        ...CODES.map((code) => ({ value: code, label: categoryName(code) })),
+        { value: '', label: t('record.list.everything') },
+        ...among.map((code) => ({ value: code, label: categoryName(code) })),
       ]}
     />
   );

@@ -1,3 +1,4 @@
+import '../record/list.css';
 import '../record/record.css';
 import type { ComponentChildren } from 'preact';
 import { Data } from '../../design/index.ts';
@@ -17,22 +18,39 @@ export function Days(props: { lines: readonly RecordLine[]; base: string; childr
   const days = [...Map.groupBy(listed, ({ read }) => dayOf(read))];
   const undated = days.find(([day]) => day === '')?.[1] ?? [];
   return (
-    <section class="panel" aria-label={t('patient.records.list')}>
-      {days
-        .filter(([day]) => day !== '')
-        .map(([day, onDay]) => (
-          <Group key={day} title={<Data>{writtenDayText(day)}</Data>} lines={onDay} base={base} />
-        ))}
+    <section class="panel" aria-label={t('record.list.list')}>
+      {stretchesOf(days.filter(([day]) => day !== '')).map(({ first, last, lines: some }) => {
+        const title = [...new Set([first, last])].map((day) => writtenDayText(day)).join(' – ');
+        return <Group key={last} title={<Data>{title}</Data>} lines={some} base={base} />;
+      })}
       {children}
-      {undated.length === 0 ? null : (
-        <Group title={t('patient.records.undated')} lines={undated} base={base} />
-      )}
+      {undated.length === 0 ? null : <Group title={t('record.list.undated')} lines={undated} base={base} />}
     </section>
   );
 }
 
 /** As it was written, in the zone of the place of care: nothing moves to another day. */
 const dayOf = (read: ReadView | null): string => read?.written.slice(0, 10) ?? '';
+
+interface Stretch {
+  first: string;
+  last: string;
+  lines: RecordLine[];
+}
+
+const isMeasured = (lines: readonly RecordLine[]): boolean => lines.every(({ row }) => row !== null);
+
+/** Days that have nothing but what devices measured stand together. @param days the newest first */
+function stretchesOf(days: readonly [string, RecordLine[]][]): Stretch[] {
+  const stretches: Stretch[] = [];
+  for (const [day, lines] of days) {
+    const later = stretches.at(-1);
+    if (later !== undefined && isMeasured(later.lines) && isMeasured(lines))
+      Object.assign(later, { first: day, lines: [...later.lines, ...lines] });
+    else stretches.push({ first: day, last: day, lines });
+  }
+  return stretches;
+}
 
 /** What a device measured in a day is one line: the numbers are on the page of the sign. */
 function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; base: string }) {
@@ -51,8 +69,8 @@ function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; 
           ))}
         {codes.length === 0 ? null : (
           <li>
-            <span class="line-title">{t('patient.records.measured')}</span>
-            <span class="line-end">{t('patient.samples', { count: readings })}</span>
+            <span class="line-title">{t('record.list.measured')}</span>
+            <span class="line-end">{t('record.samples', { count: readings })}</span>
             <span class="line-facts">
               {codes.map((code) => (
                 <a key={code} href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
@@ -68,10 +86,11 @@ function Group(props: { title: ComponentChildren; lines: readonly RecordLine[]; 
 }
 
 /** The laboratory or doctor that it names; else who put it into the record. */
-function sourceText({ read, isOwn, writerName }: RecordLine): string {
+function sourceText({ read, isOwn, isByPatient, writerName }: RecordLine): string {
   const name = said(read?.by ?? '') || (isOwn ? '' : writerName);
-  if (name !== '') return t('patient.records.by', { name });
-  return isOwn ? t('patient.records.by.me') : '';
+  if (name !== '') return t('record.list.by', { name });
+  if (isOwn) return t('record.list.by.me');
+  return isByPatient ? t('record.list.by.patient') : '';
 }
 
 function Line({ line, base }: { line: RecordLine; base: string }) {

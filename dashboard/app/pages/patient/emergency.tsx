@@ -11,6 +11,7 @@ import { SummarySheet } from '../parts/summary-sheet.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { ReasonText } from '../parts/reason-text.tsx';
 import { personText } from '../parts/names.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 const VERDICTS = ['justified', 'not-justified'] as const;
@@ -72,6 +73,11 @@ function Choice({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
           : t('patient.emergency.off')}
       </p>
       <p class="soft">{t('patient.emergency.what')}</p>
+      {isOn ? (
+        <p>
+          <a href="/account">{t('patient.emergency.card')}</a>
+        </p>
+      ) : null}
       {running === undefined ? null : <Progress step={running.step} label={t('design.commit.waiting')} />}
       {error === undefined ? null : <Failure error={error} />}
       <Agreed height={height} />
@@ -115,9 +121,9 @@ function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void })
   return (
     <Panel title={t('patient.emergency.list')}>
       {view.accesses.length === 0 ? <p class="soft">{t('patient.emergency.none')}</p> : null}
-      {end.error === undefined ? null : <Failure error={end.error} />}
+      <Outcome of={end} />
       <Agreed height={height} />
-      {review.error === undefined ? null : <Failure error={review.error} />}
+      <Outcome of={review} />
       <ul class="lines">
         {view.accesses.map(({ id, doctorName, reason, text, phase, verdict, mayReview, timeMs }) => (
           <li key={id}>
@@ -132,7 +138,7 @@ function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void })
             {phase === 'open' || phase === 'waiting' ? (
               <span class="actions">
                 <Button kind="danger" isBusy={end.isRunning} onClick={() => void stop(id)}>
-                  {t('patient.emergency.end')}
+                  {t('sharing.emergency.end')}
                 </Button>
               </span>
             ) : null}
@@ -159,10 +165,10 @@ function Accesses({ view, onDone }: { view: EmergencyView; onDone: () => void })
 
 function phaseText(phase: string): string {
   const known = PHASES.find((each) => each === phase);
-  return known === undefined ? phase : t(`patient.emergency.phase.${known}`);
+  return known === undefined ? phase : t(`sharing.emergency.phase.${known}`);
 }
 
 function verdictText(verdict: string): string {
   const known = VERDICTS.find((each) => each === verdict);
-  return known === undefined ? verdict : t(`patient.emergency.verdict.${known}`);
+  return known === undefined ? verdict : t(`sharing.emergency.verdict.${known}`);
 }

@@ -1,15 +1,6 @@
 import '../record/record.css';
 import { useMemo, useState } from 'preact/hooks';
-import {
-  CommitLine,
-  Empty,
-  Failure,
-  Link,
-  Notice,
-  Page as Frame,
-  Progress,
-  Steps,
-} from '../../design/index.ts';
+import { CommitLine, Empty, Link, Notice, Page as Frame, Steps } from '../../design/index.ts';
 import { navigate, query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -20,6 +11,7 @@ import { Ready } from '../parts/ready.tsx';
 import { defaultShare } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
 import { recipientText, shareInputOf, shareSteps } from '../parts/share-steps.tsx';
+import { Outcome } from '../parts/outcome.tsx';
 
 /** Who, what, why and until when; then all answers to check; then the signature. */
 export function Page() {
@@ -28,7 +20,7 @@ export function Page() {
     <Frame title={t('patient.share.title')}>
       <Ready state={recipients}>
         {(list) =>
-          list.length === 0 ? <Empty title={t('patient.share.who.wrong')} /> : <Wizard recipients={list} />
+          list.length === 0 ? <Empty title={t('sharing.new.who.wrong')} /> : <Wizard recipients={list} />
         }
       </Ready>
     </Frame>
@@ -51,17 +43,12 @@ function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
     <Steps
       steps={shareSteps(recipients, nowMs)}
       initial={initial}
-      submitLabel={t('patient.share.sign')}
+      submitLabel={t('sharing.new.sign')}
       onSubmit={(values) => void submit(values)}
       isBusy={share.isRunning}
       onCancel={() => navigate('/patient/sharing')}
       beforeSubmit={(values) => <Before values={values} recipients={recipients} />}
-      outcome={
-        <>
-          {share.isRunning ? <Progress step={share.step} label={t('design.commit.waiting')} /> : null}
-          {share.error === undefined ? null : <Failure error={share.error} />}
-        </>
-      }
+      outcome={<Outcome of={share} working={t('design.commit.waiting')} />}
     />
   );
 }
@@ -71,12 +58,12 @@ function Before({ values, recipients }: { values: ShareValues; recipients: reado
   const name = found === undefined ? '' : recipientText(found);
   const date = dateText(Date.parse(`${values.until}T00:00:00Z`), 'UTC');
   return (
-    <Notice title={t('patient.share.before')}>
+    <Notice title={t('sharing.new.before')}>
       <p>{t('patient.share.before.does', { name, date })}</p>
       <p>{t('patient.share.before.name')}</p>
       <p>{t('patient.share.before.revoke')}</p>
       <p>
-        <strong>{t('patient.share.before.not')}</strong>
+        <strong>{t('sharing.new.before.not')}</strong>
       </p>
     </Notice>
   );
@@ -87,7 +74,7 @@ function Shared({ height, isOnRecord }: { height: number; isOnRecord: boolean })
     <div role="status" class="stack">
       <Notice tone="good" title={t('patient.share.done')}>
         <CommitLine height={height} isSaved={false} />
-        {isOnRecord ? null : <p>{t('patient.share.done.copy')}</p>}
+        {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
       </Notice>
       <Link to="/patient/sharing">{t('patient.share.done.list')}</Link>
     </div>

@@ -1,5 +1,5 @@
 import './record.css';
-import { Button, Empty, Loading, Notice, PatientBanner, ProofLine } from '../../design/index.ts';
+import { Button, Loading, Notice, PatientBanner, ProofLine } from '../../design/index.ts';
 import type { Chart } from '../../worker/record/lines.ts';
 import { t } from '../../words/translate.ts';
 import { Days } from '../parts/days.tsx';
@@ -13,47 +13,27 @@ export function ChartBanner({ chart: { banner } }: { chart: Chart }) {
   if (banner !== null) return <PatientBanner banner={banner} />;
   return (
     <Notice>
-      <p>{t('patient.records.newest')}</p>
+      <p>{t('record.list.newest')}</p>
     </Notice>
   );
 }
 
 /** `base`: where the pages of this record are. */
 export function Lines({ chart, base, onEarlier }: { chart: Chart; base: string; onEarlier: () => void }) {
-  const { lines, results, coming, left, proof, isComplete, wasAsked } = chart;
-  if (lines.length === 0 && coming === 0) {
-    return (
-      <>
-        <Empty title={t('patient.records.empty')}>
-          <p>{t('patient.records.empty.text')}</p>
-        </Empty>
-        <ProofLine {...proof} />
-        {wasAsked ? <p class="soft">{t('patient.records.asked')}</p> : null}
-      </>
-    );
-  }
-  if (coming > 0) {
-    return (
-      <>
-        <Results results={results} base={base} />
-        <Days lines={lines} base={base}>
-          <Loading what={t('patient.records.coming', { count: coming })} />
-        </Days>
-      </>
-    );
-  }
+  const { lines, results, coming, left, proof, isComplete } = chart;
   return (
     <>
       <Results results={results} base={base} />
       <Days lines={lines} base={base}>
-        {left === 0 ? null : (
+        {coming > 0 ? (
+          <Loading what={t('record.list.coming', { count: coming })} />
+        ) : left === 0 ? null : (
           <Button kind="secondary" onClick={onEarlier}>
-            {t('patient.records.earlier', { count: left })}
+            {t('record.list.earlier', { count: left })}
           </Button>
         )}
       </Days>
-      {isComplete ? <ProofLine {...proof} /> : <p>{t('patient.records.incomplete')}</p>}
-      {wasAsked ? <p class="soft">{t('patient.records.asked')}</p> : null}
+      {coming > 0 ? null : isComplete ? <ProofLine {...proof} /> : <p>{t('record.list.incomplete')}</p>}
     </>
   );
 }

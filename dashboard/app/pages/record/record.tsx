@@ -1,4 +1,5 @@
 import './record.css';
+import './document.css';
 import '../parts/holds.css';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -28,9 +29,10 @@ import { t } from '../../words/translate.ts';
 import { Course } from '../parts/course.tsx';
 import { foundClass, headText, Marks } from '../parts/read-line.tsx';
 import { RecordActs } from '../parts/record-acts.tsx';
-import { whoText } from '../parts/acts.ts';
+import { personText } from '../parts/names.ts';
 import { BackLink } from './back-link.tsx';
 import { placeOf } from './place.ts';
+import type { Place } from './place.ts';
 import { RecordReady } from './record-ready.tsx';
 import { StoredFile } from './stored-file.tsx';
 import { usualRangeOf } from './usual-range.ts';
@@ -38,12 +40,12 @@ import { usualRangeOf } from './usual-range.ts';
 /** One record in full, to whoever may read it. */
 export function Page({ parameters }: PageProps) {
   const place = placeOf(parameters);
-  const state = useCall('record.open', { patient: place.patient, record: parameters['id'] ?? '' });
+  const state = useCall('record.open', { ...place.whose, record: parameters['id'] ?? '' });
   const title = state.kind === 'ready' ? titleOf(state.value) : '';
   return (
-    <Frame title={title === '' ? t('patient.record.title') : title} isWide>
+    <Frame title={title === '' ? t('record.title') : title} isWide>
       <RecordReady state={state} place={place}>
-        {(record) => <Opened record={record} base={place.base} />}
+        {(record) => <Opened record={record} place={place} />}
       </RecordReady>
       <BackLink place={place} />
     </Frame>
@@ -53,17 +55,17 @@ export function Page({ parameters }: PageProps) {
 /** What it is, with all that may turn it around; empty when it does not say. */
 const titleOf = ({ read }: RecordView): string => (read === null ? '' : headText(read));
 
-/** `base`: where the pages of this record are. */
-function Opened({ record, base }: { record: RecordView; base: string }) {
+function Opened({ record, place }: { record: RecordView; place: Place }) {
   const { read } = record;
+  const { base } = place;
   return (
     <>
       <PatientBanner banner={record.banner} />
       {read?.struck == null ? null : (
         <Notice tone="halt" title={said(read.struck)}>
-          <p>{t('patient.record.struck')}</p>
+          <p>{t('record.struck')}</p>
           {record.amendedBy === '' ? null : (
-            <Link to={`${base}/records/${record.amendedBy}`}>{t('patient.record.newer.open')}</Link>
+            <Link to={`${base}/records/${record.amendedBy}`}>{t('record.newer.open')}</Link>
           )}
         </Notice>
       )}
@@ -71,12 +73,14 @@ function Opened({ record, base }: { record: RecordView; base: string }) {
         {read === null ? null : <Finding read={read} />}
         <Summary rows={rowsOf(record)} />
         <ProofLine {...record.proof} />
-        <p>
-          <Link to={`${base}/records/${record.id}/node`}>{t('patient.record.node')}</Link>
-        </p>
+        {place.reader === 'colleague' ? null : (
+          <p class="no-print">
+            <Link to={`${base}/records/${record.id}/node`}>{t('record.node')}</Link>
+          </p>
+        )}
       </Panel>
       {read?.type === 'Observation' && read.struck === null ? (
-        <Course base={base} record={record.id} />
+        <Course place={place} record={record.id} />
       ) : null}
       {record.summary === null ? null : <Contents summary={record.summary} />}
       {record.attachments.map((attachment, i) => (
@@ -84,7 +88,7 @@ function Opened({ record, base }: { record: RecordView; base: string }) {
       ))}
       {record.file === null ? null : <StoredFile file={record.file} />}
       {read === null || read.struck !== null ? null : (
-        <RecordActs base={base} record={record.id} read={read} />
+        <RecordActs place={place} record={record.id} read={read} />
       )}
       <Technical record={record} />
     </>
@@ -135,54 +139,63 @@ function Finding({ read }: { read: ReadView }) {
   );
 }
 
-function rowsOf({ read, isOwn, writer, writerName, category, anchoredMs, json }: RecordView) {
+function writerText({ isOwn, writer, writerName, writerRole }: RecordView): string {
+  if (isOwn) return t('clinical.you');
+  if (writerName === '' && writerRole === 'device') return t('record.written.device');
+  return personText(writerName, writer);
+}
+
+function rowsOf(record: RecordView) {
+  const { read, category, anchoredMs, json } = record;
   const usual = read?.type === 'Observation' ? usualRangeOf(json) : '';
   return [
-    ...(usual === '' ? [] : [{ label: t('patient.results.usual'), value: <Data>{usual}</Data> }]),
+    ...(usual === '' ? [] : [{ label: t('record.results.usual'), value: <Data>{usual}</Data> }]),
     {
-      label: t('patient.record.when'),
+      label: t('record.when'),
       value: read === null || said(read.time) === '' ? t('design.unknown') : <Data>{said(read.time)}</Data>,
     },
     ...(read === null || said(read.by) === ''
       ? []
-      : [{ label: t('patient.record.by'), value: <Data>{said(read.by)}</Data> }]),
+      : [{ label: t('record.by'), value: <Data>{said(read.by)}</Data> }]),
     {
-      label: t('patient.record.written'),
+      label: t('record.written'),
       value: (
         <>
-          {whoText(writerName, writer, isOwn)}, <Time atMs={anchoredMs} />
+          {writerText(record)}, <Time atMs={anchoredMs} />
         </>
       ),
     },
-    { label: t('patient.record.category'), value: categoryName(category) },
+    { label: t('record.category'), value: categoryName(category) },
   ];
 }
 
 /** For who looks after the network, or exports to another system. */
 function Technical({ record }: { record: RecordView }) {
-  const { period, read, mediaType, bytes, height, json, attachments } = record;
+  const { period, read, mediaType, bytes, height, json, attachments, file } = record;
+  // That of the document, not of the few lines that name it.
+  const size = file?.bytes ?? (attachments.reduce((sum, one) => sum + one.bytes.length, 0) || bytes);
   return (
     <>
-      {json === null && attachments.length === 0 ? <p>{t('patient.record.unshown')}</p> : null}
+      {json === null && attachments.length === 0 ? <p>{t('record.unshown')}</p> : null}
       <details class="panel">
-        <summary>{t('patient.record.technical')}</summary>
+        <summary>{t('record.technical')}</summary>
         <Summary
           rows={[
             {
-              label: t('patient.record.month'),
+              label: t('record.month'),
               value: period === 'all' ? t('clinical.period.all') : <Data>{period}</Data>,
             },
-            { label: t('patient.record.kind'), value: <Data>{read?.type ?? mediaType}</Data> },
+            { label: t('record.kind'), value: <Data>{read?.type ?? mediaType}</Data> },
             {
-              label: t('patient.record.size'),
-              value: t('patient.record.bytes', { count: numberText(bytes) }),
+              label: t('record.size'),
+              value: t('record.bytes', { count: numberText(size) }),
             },
           ]}
         />
         <CommitLine isSaved={false} height={height} />
         {json === null ? null : (
           <>
-            <p class="soft small">{t('patient.record.source.note')}</p>
+            <p class="soft small">{t('record.source.note')}</p>
             <pre class="source" dir="ltr" tabIndex={0} translate={false}>
               {json}
             </pre>
@@ -202,16 +215,16 @@ function Attachment({ attachment }: { attachment: RecordView['attachments'][numb
     setUrl(made);
     return () => URL.revokeObjectURL(made);
   }, [bytes, mediaType]);
-  const name = title === '' ? t('patient.record.file') : title;
+  const name = title === '' ? t('record.file') : title;
   const suffix = mediaType.split('/')[1] ?? 'bin';
   return (
     <Panel title={name}>
       {url === undefined ? null : mediaType.startsWith('image/') ? (
         <img class="document-picture" src={url} alt={name} />
       ) : mediaType === 'text/plain' ? (
-        <pre class="source" tabIndex={0} translate={false}>
+        <p class="said" dir="auto" translate={false}>
           {new TextDecoder().decode(bytes)}
-        </pre>
+        </p>
       ) : (
         <Pdf url={url} name={name} />
       )}
@@ -221,7 +234,7 @@ function Attachment({ attachment }: { attachment: RecordView['attachments'][numb
             Promise.resolve({ name: `${name}.${suffix === 'plain' ? 'txt' : suffix}`, mediaType, bytes })
           }
         >
-          {t('patient.record.save')}
+          {t('record.save')}
         </DownloadButton>
       </div>
     </Panel>
@@ -233,6 +246,6 @@ function Pdf({ url, name }: { url: string; name: string }) {
   return navigator.pdfViewerEnabled ? (
     <iframe class="document-frame" src={url} title={name} />
   ) : (
-    <p class="soft">{t('patient.record.pdf')}</p>
+    <p class="soft">{t('record.pdf')}</p>
   );
 }

@@ -1,8 +1,9 @@
-import { Button, Failure, Panel, Progress, saveFile, Summary } from '../../design/index.ts';
+import { Button, Panel, Progress, saveFile, Summary } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { FileView } from '../../worker/record/file.ts';
 import { sizeText } from '../../words/sizes.ts';
 import { t } from '../../words/translate.ts';
+import { Outcome } from '../parts/outcome.tsx';
 
 type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>;
 
@@ -24,22 +25,22 @@ export function StoredFile({ file }: { file: FileView }) {
   const { step } = save;
   const label =
     step === undefined
-      ? t('patient.file.opening')
-      : t('patient.upload.bytes', { done: sizeText(step.done), total: sizeText(step.total) });
+      ? t('record.file.opening')
+      : t('record.file.bytes', { done: sizeText(step.done), total: sizeText(step.total) });
   return (
-    <Panel title={t('patient.file.title')}>
+    <Panel title={t('record.file.title')}>
       <Summary
         rows={[
-          { label: t('patient.record.size'), value: sizeText(file.bytes) },
-          { label: t('patient.record.kind'), value: file.mediaType },
+          { label: t('record.size'), value: sizeText(file.bytes) },
+          { label: t('record.kind'), value: file.mediaType },
         ]}
       />
-      <p class="soft">{t('patient.file.note')}</p>
+      <p class="soft">{t('record.file.note')}</p>
       {save.isRunning ? <Progress step={step} label={label} /> : null}
-      {save.error === undefined ? null : <Failure error={save.error} />}
+      <Outcome of={save} />
       <div class="actions">
         <Button isBusy={save.isRunning} onClick={() => void start()}>
-          {t('patient.file.save')}
+          {t('record.file.save')}
         </Button>
         {save.isRunning ? (
           <Button kind="secondary" onClick={save.stop}>

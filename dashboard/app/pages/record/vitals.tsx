@@ -14,10 +14,10 @@ const CLOCK_SKEW_MS = 120_000;
 export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: string }) {
   return (
     <section aria-labelledby="vitals-title" class="stack">
-      <h2 id="vitals-title">{t('patient.home.vitals')}</h2>
+      <h2 id="vitals-title">{t('clinical.latest')}</h2>
       {vitals.length === 0 ? (
-        <Empty title={t('patient.home.vitals.empty')}>
-          <p>{t('patient.home.vitals.empty.text')}</p>
+        <Empty title={t('clinical.latest.empty')}>
+          <p>{t('clinical.latest.empty.text')}</p>
           {base === '/patient' ? <Link to="/patient/add">{t('patient.home.add')}</Link> : null}
         </Empty>
       ) : (
@@ -27,16 +27,12 @@ export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: s
           ))}
         </div>
       )}
-      {vitals.length < 2 ? null : (
-        <p>
-          <a href={`${base}/series/all`}>{t('patient.series.all.link')}</a>
-        </p>
-      )}
-      {base === '/patient' ? (
-        <p>
+      <div class="actions">
+        {vitals.length < 2 ? null : <a href={`${base}/series/all`}>{t('clinical.latest.all')}</a>}
+        {base === '/patient' ? (
           <a href="/patient/records?category=laboratory">{t('clinical.category.laboratory')}</a>
-        </p>
-      ) : null}
+        ) : null}
+      </div>
     </section>
   );
 }

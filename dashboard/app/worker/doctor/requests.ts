@@ -4,7 +4,7 @@ import { ClientError, mapConcurrently } from '#node/client';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
 import { requestToMe } from '../request.ts';
-import { namesOfPatients } from './known.ts';
+import { keepAsked, namesOfPatients } from './known.ts';
 
 /** A request to see something, as either side sees it. Ids are hex. */
 export interface DoctorRequest {
@@ -133,13 +133,14 @@ export async function whoToAsk(context: WorkerContext, input: { patient: string 
 
 export async function requestAccess(
   context: WorkerContext,
-  input: { patient: string; to: string; message: string },
+  input: { patient: string; to: string; message: string; name?: string },
 ): Promise<{ id: string; height: number }> {
   const { client } = context.signedIn();
   const { request, height } = await client.sharing.requestAccess(
     { patient: idOf(input.patient), to: idOf(input.to), message: input.message.trim() },
     { signal: context.signal },
   );
+  await keepAsked(client, input.patient, input.name?.trim() ?? '');
   return { id: toHex(request), height };
 }
 
