@@ -6,7 +6,7 @@ export * from './wire/api-mail.ts';
 export { Account, ACCOUNT_NAME_LENGTH_MAX, unlockAccount } from './account/account.ts';
 export type { AccountNode, Unlock, WrapLine } from './account/account.ts';
 export { Audit } from './audit/audit.ts';
-export type { AuditList } from './audit/audit.ts';
+export type { AuditList, PlacedLine } from './audit/audit.ts';
 export { AUDIT_FILE_BYTES_MAX, auditStretches, verifyAudit } from './audit/audit-file.ts';
 export type { AuditFacts, AuditStretch, VerifiedAudit } from './audit/audit-file.ts';
 export type { ByteSource } from './audit/audit-layout.ts';

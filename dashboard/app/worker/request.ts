@@ -18,3 +18,15 @@ export async function requestToMe(
     throw new ClientError('not-found', { what: 'request' });
   return found;
 }
+
+/** What is still open behind so many newer requests is on their page, and not in its count. */
+const REQUESTS_LOOKED_AT = 128;
+
+/** How many of the newest requests to this person wait for an answer. */
+export async function openRequests(client: PhrClient, options: CallOptions): Promise<number> {
+  const { entries } = await client.sharing.newestRequests('received', {
+    ...options,
+    limit: REQUESTS_LOOKED_AT,
+  });
+  return entries.filter(({ status }) => status === 'open').length;
+}

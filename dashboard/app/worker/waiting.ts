@@ -2,6 +2,7 @@ import { toHex } from '#crypto';
 import { homeOf } from './administrator/people.ts';
 import type { WorkerContext } from './context.ts';
 import { EMERGENCIES_LOOKED_AT, emergenciesFor } from './emergencies.ts';
+import { openRequests } from './request.ts';
 
 /** How much waits for who is no patient, by the page where it is. */
 export async function countForProfessional(context: WorkerContext): Promise<Record<string, number>> {
@@ -20,14 +21,14 @@ export async function countForProfessional(context: WorkerContext): Promise<Reco
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
   const { signedIn, signal } = context;
   const [requests, unread, shares] = await Promise.all([
-    signedIn().client.sharing.requests({ signal }),
+    openRequests(signedIn().client, { signal }),
     import('./contact/unread.ts').then(({ unreadMessages }) => unreadMessages(context)),
     underShares(context),
   ]);
   return {
     ...shares,
     '/doctor/messages': unread,
-    '/doctor/requests': requests.filter(({ status }) => status === 'open').length,
+    '/doctor/requests': requests,
   };
 }
 

@@ -1,17 +1,15 @@
 import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
-import type { AuditLine, Get } from '#consensus/ledger';
-import { toHex } from '#crypto';
+import type { AuditLine } from '#consensus/ledger';
+import { readEach } from '../proven/counted-list.ts';
+import type { Newest } from '../proven/newest.ts';
 import { refusalsSchema } from '../wire/api.ts';
 import type { NodeRefusal } from '../wire/api.ts';
-import type { AuditSegment } from './audit-file.ts';
-import { SEGMENT_LINES, segmentKeys } from './audit-segment.ts';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
-import { checkAborted } from '../wire/deadline.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 
-/** Fetched by who wants a file: the patient's first page has no use for it. */
-const writing = () => import('./audit-writing.ts');
+/** Fetched by who wants all of a list: the patient's first page has no use for it. */
+const whole = () => import('./audit-whole.ts');
 
 export type PlacedLine = AuditLine & { readonly position: number };
 
@@ -34,7 +32,7 @@ export class Audit {
   async whoHasSeen(patient: Uint8Array, options: CallOptions = {}): Promise<AuditList> {
     const lines: PlacedLine[] = [];
     let height = 0;
-    for await (const stretch of this.#stretches(patient, options)) {
+    for await (const stretch of (await whole()).stretchesOf(this.#connection, patient, options)) {
       lines.push(...stretch.lines);
       ({ height } = stretch);
     }
@@ -43,7 +41,34 @@ export class Audit {
 
   /** The same one after the other, for a list that is too long to be held. */
   async *eachLine(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<PlacedLine> {
-    for await (const { lines } of this.#stretches(patient, options)) yield* lines;
+    for await (const { lines } of (await whole()).stretchesOf(this.#connection, patient, options))
+      yield* lines;
+  }
+
+  /** The newest `limit` lines, or those before a position: as quick in a long list as in a short one. `height` as in `AuditList`. */
+  async newest(
+    patient: Uint8Array,
+    {
+      limit,
+      before = Number.POSITIVE_INFINITY,
+      ...options
+    }: CallOptions & { readonly limit: number; readonly before?: number },
+  ): Promise<Newest<PlacedLine> & { readonly height: number }> {
+    const { get, height } = await this.#connection.state.read([stateKeys.auditCount(patient)], options);
+    const end = Math.min(before, readAuditCount(get, patient));
+    const positions = Array.from({ length: Math.min(limit, end) }, (_, i) => end - 1 - i);
+    const entries = await readEach(
+      this.#connection,
+      positions,
+      (position) => stateKeys.audit(patient, position),
+      (proven, position) => {
+        const line = readAudit(proven, patient, position);
+        if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
+        return { ...line, position };
+      },
+      options,
+    );
+    return { entries, older: end - entries.length, height };
   }
 
   /**
@@ -57,7 +82,7 @@ export class Audit {
 
   /** The same list as a file that proves itself, see `verifyAudit`. */
   async export(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
-    return await (await writing()).wholeAudit(() => this.exportPieces(patient, options));
+    return await (await whole()).wholeAudit(() => this.exportPieces(patient, options));
   }
 
   /**
@@ -65,45 +90,6 @@ export class Audit {
    * @throws ClientError `contended` when the members changed on the way: the file names them first, so it is to be begun anew
    */
   async *exportPieces(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<Uint8Array> {
-    yield* (await writing()).auditPieces(
-      this.#connection,
-      patient,
-      this.#stretches(patient, options),
-      options,
-    );
-  }
-
-  /**
-   * The count is read first, and with it as many lines as there were then: lines never change, so those that are
-   * read under a later head are the same, and what was added meanwhile is not part of this list.
-   */
-  async *#stretches(
-    patient: Uint8Array,
-    options: CallOptions,
-  ): AsyncGenerator<{ lines: PlacedLine[]; segment: AuditSegment; total: number; height: number }> {
-    const { state } = this.#connection;
-    const counted = await state.read([stateKeys.auditCount(patient)], options);
-    let total = readAuditCount(counted.get, patient);
-    let [first, height] = [0, 0];
-    do {
-      checkAborted(options);
-      const count = Math.min(SEGMENT_LINES, total - first);
-      const answer = await state.readWithEvidence(segmentKeys(patient, first, count), options);
-      const get: Get = (key) => answer.values.get(toHex(key));
-      if (first === 0) {
-        total = readAuditCount(get, patient);
-        height = answer.header.height;
-        // The first line came between the two reads.
-        if (count === 0 && total > 0) continue;
-      }
-      const lines = Array.from({ length: count }, (_, i) => {
-        const line = readAudit(get, patient, first + i);
-        if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
-        return { ...line, position: first + i };
-      });
-      yield { lines, segment: { ...answer.evidence, first, count }, total, height };
-      first += count;
-      options.onProgress?.({ what: 'read', done: first, total });
-    } while (first < total);
+    yield* (await whole()).auditPieces(this.#connection, patient, options);
   }
 }

@@ -2,7 +2,7 @@ import { IS_FULL } from './old-network.ts';
 
 /**
  * What pages and commands may cost in the old network, signing in included: requests, kB that the node sends, MB of memory.
- * Some 4,400 kB are the log of Olga's records, which a session reads once; 3,600 her whole audit; 5,400 a whole list of requests.
+ * Some 4,400 kB are the log of Olga's records, which a session reads once; 3,600 her whole audit.
  * `$olga`, `$dora`, `$record` and `$grant` stand for ids.
  */
 export type Ceiling = readonly [requests: number, kilobytes: number, megabytes?: number];
@@ -18,11 +18,12 @@ type Page = readonly [who: string, call: string, input: object | undefined, ...C
 
 const EVENTS = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
 const [OWN, HERS, PAGE] = [{ patient: '' }, { patient: '$olga' }, { limit: 50 }];
+const SHARED = { ...HERS, grant: '$grant' };
 const NONE = undefined;
 
 export const PAGES: readonly Page[] = [
-  ['olga', 'patient.home', NONE, 60, 11_000],
-  ['then', 'patient.waiting', NONE, 60, 12_000],
+  ['olga', 'patient.home', NONE, 60, 600],
+  ['then', 'patient.waiting', NONE, 60, 5_500],
   ['then', 'patient.vitals', NONE, 20, 160],
   ['then', 'record.newest', { ...OWN, count: 60 }, 20, 110],
   ['then', 'record.list', { ...OWN, count: 60 }, 30, 500],
@@ -39,8 +40,8 @@ export const PAGES: readonly Page[] = [
   ['then', 'patient.devices', NONE, 10, 80],
   ['then', 'patient.sealed', NONE, 20, 110],
   ['then', 'patient.grants', NONE, 20, 110],
-  ['then', 'patient.audit', NONE, 30, 4_400],
-  ['then', 'patient.line', { position: 3 }, 30, 4_400],
+  ['then', 'patient.audit', PAGE, 30, 300],
+  ['then', 'patient.line', { position: 3 }, 30, 110],
   ['then', 'patient.institution', NONE, 10, 70],
   // Last of its session: it goes on to write her emergency summary anew.
   ['then', 'patient.holds', NONE, 70, 4_400],
@@ -54,7 +55,8 @@ export const PAGES: readonly Page[] = [
   ['then', 'doctor.patients', NONE, 30, 120],
   ['then', 'doctor.whose', HERS, 40, 240],
   ['then', 'doctor.delegations', NONE, 30, 150],
-  ['then', 'doctor.patient', HERS, 70, 700],
+  ['then', 'record.holds', HERS, 70, 700],
+  ['then', 'record.latest', HERS, 70, 700],
   ['dora', 'doctor.recipients', NONE, 20, 130],
   ['bob', 'doctor.home', NONE, 40, 410],
   ['bob', 'doctor.requests', PAGE, 40, 250],
@@ -62,14 +64,13 @@ export const PAGES: readonly Page[] = [
   ['bob', 'doctor.known-patients', NONE, 20, 90],
   ['bob', 'doctor.shared', NONE, 30, 110],
   ['bob', 'doctor.shared-grant', { grant: '$grant' }, 30, 110],
-  ['bob', 'doctor.shared-search', { grant: '$grant', words: '', categories: [] }, 40, 5_500],
-  ['then', 'doctor.shared-open', { grant: '$grant', records: ['$record'] }, 30, 100],
-  ['then', 'doctor.shared-holds', { grant: '$grant' }, 20, 90],
+  ['bob', 'record.holds', SHARED, 40, 5_500],
+  ['then', 'record.open', { ...SHARED, record: '$record' }, 30, 100],
   ['bob', 'doctor.emergencies', PAGE, 40, 260],
   ['bob', 'doctor.emergency-place', HERS, 10, 70],
   ['rita', 'researcher.studies', NONE, 20, 90],
   ['rita', 'researcher.requests', NONE, 10, 70],
-  ['rita', 'researcher.accesses', NONE, 30, 4_400],
+  ['rita', 'researcher.accesses', PAGE, 30, 180],
   ['administrator 1 0', 'administrator.waiting', NONE, 20, 350],
   ['administrator 1 0', 'administrator.emergencies', PAGE, 20, 210],
   ['administrator 0 0', 'administrator.home', NONE, 30, 130],
@@ -109,7 +110,7 @@ export const COMMANDS: readonly Command[] = [
 /** With `AGE=full` only: they open every record, or take seconds for what a line above goes through as well. */
 export const FULL_PAGES: readonly Page[] = [
   ['rita', 'researcher.export', { protocol: '' }, 50, 5_600],
-  ['ada', 'auditor.export', { format: 'proof', ...HERS }, 50, 8_700],
+  ['ada', 'auditor.export', { format: 'proof', ...HERS }, 50, 4_400],
   ['olga', 'patient.audit-file', { format: 'proof' }, 30, 4_400],
   ['olga', 'patient.download', NONE, 6_500, 50_000, 240],
 ];
@@ -124,7 +125,7 @@ export const FULL_COMMANDS: readonly Command[] = [
 /** Without a ceiling, by the reason. A call or command that is in no list of this file fails the test. */
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* administrator.backups
-    administrator.settings auditor.refusals doctor.waiting-lines contact.advice`,
+    administrator.settings auditor.refusals doctor.waiting-lines doctor.shared-opened contact.advice`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',

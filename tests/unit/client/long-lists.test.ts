@@ -5,7 +5,7 @@ import { STATE_KEYS_MAX } from '#node/client';
 import type { CallOptions, KnownValue, PhrClient } from '#node/client';
 import { openClinic } from './clinic.ts';
 import type { Clinic } from './clinic.ts';
-import { ENTRIES, grow } from './old-lists.ts';
+import { ENTRIES, grow, growAudit } from './old-lists.ts';
 
 let clinic: Clinic;
 let administrator: PhrClient;
@@ -66,6 +66,19 @@ describe('a list with thousands of entries', () => {
     expect(value).toHaveLength(ENTRIES);
     expect(idsOf(value)).toContain(toHex(newest));
     expect(requests).toBeLessThan((3 * ENTRIES) / STATE_KEYS_MAX + 10);
+  });
+
+  test('an audit gives its newest lines, and then those before, for what they cost', async () => {
+    const { audit, keys } = clinic.maria;
+    growAudit(clinic.network, keys.id, 600);
+    const all = (await audit.whoHasSeen(keys.id)).lines.toReversed();
+    const first = await asked(() => audit.newest(keys.id, { limit: 50 }));
+    expect(first).toMatchObject({ value: { entries: all.slice(0, 50), older: 550 }, keys: 51 });
+    expect(await audit.newest(keys.id, { limit: 50, before: 20 })).toMatchObject({
+      entries: all.slice(-20),
+      older: 0,
+    });
+    expect(await audit.newest(keys.id, { limit: 0 })).toMatchObject({ entries: [], older: 600 });
   });
 
   test('a request for a doctor in charge is not hidden by those before it', async () => {

@@ -226,7 +226,7 @@ describe("a researcher's calls", () => {
     const subjects = resources.map((one) => (one as { subject: { reference: string } }).subject.reference);
     expect(new Set(subjects).size).toBe(1);
     expect(subjects[0]).not.toContain(toHex(patient));
-    const { lines } = await researcherCalls['researcher.accesses'](context, undefined);
+    const { lines } = await researcherCalls['researcher.accesses'](context, { limit: 50 });
     expect(lines.map(({ kind, protocol }) => [kind, protocol])).toEqual([
       ['access.request', STUDY.protocol],
       ['access.search', STUDY.protocol],

@@ -20,15 +20,15 @@ import { minuteText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { actText, hasSeen } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';
+import { More, STEP } from '../parts/more.tsx';
 import { personText } from '../parts/names.ts';
 import { Outcome } from '../parts/outcome.tsx';
 
 type Filter = 'seen' | 'others' | 'all';
 
-const SHOWN_FIRST = 50;
-
 export function Page() {
-  const state = useCall('patient.audit', undefined);
+  const [limit, setLimit] = useState(2 * STEP);
+  const state = useCall('patient.audit', { limit });
   const [filter, setFilter] = useState<Filter>('others');
   return (
     <Frame title={t('patient.accesses.title')} lead={t('patient.accesses.lead')} isWide>
@@ -46,7 +46,8 @@ export function Page() {
       <Ready state={state}>
         {(view) => (
           <>
-            <Lines lines={view.lines.filter((line) => isShown(line, filter))} />
+            <Lines lines={view.lines.filter((line) => isShown(line, filter))} isWhole={view.older === 0} />
+            <More older={view.older} onMore={() => setLimit(2 * view.lines.length)} />
             <ProofLine {...view.proof} />
             <Refused refusals={view.refusals} />
             <Keep />
@@ -86,10 +87,10 @@ function visitsOf(lines: readonly AccessLine[]): AccessLine[][] {
   return visits;
 }
 
-function Lines({ lines: all }: { lines: readonly AccessLine[] }) {
-  const [shown, setShown] = useState(SHOWN_FIRST);
+function Lines({ lines: all, isWhole }: { lines: readonly AccessLine[]; isWhole: boolean }) {
   const lines = visitsOf(all);
   if (lines.length === 0) {
+    if (!isWhole) return null;
     return (
       <Empty title={t('patient.accesses.empty')}>
         <p>{t('patient.accesses.empty.text')}</p>
@@ -99,15 +100,10 @@ function Lines({ lines: all }: { lines: readonly AccessLine[] }) {
   return (
     <section class="panel" aria-label={t('patient.accesses.list')}>
       <ul class="lines">
-        {lines.slice(0, shown).map((visit) => (
+        {lines.map((visit) => (
           <Visit key={visit.at(-1)?.position} lines={visit} />
         ))}
       </ul>
-      {lines.length > shown ? (
-        <Button kind="secondary" onClick={() => setShown(shown + SHOWN_FIRST)}>
-          {t('design.table.more', { count: lines.length - shown })}
-        </Button>
-      ) : null}
     </section>
   );
 }

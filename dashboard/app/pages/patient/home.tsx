@@ -86,7 +86,7 @@ function Accesses({ view }: { view: HomeView }) {
   return (
     <Panel title={t('patient.home.accesses')}>
       {view.accesses.length === 0 ? (
-        <p class="soft">{t('patient.home.accesses.none')}</p>
+        view.isWhole && <p class="soft">{t('patient.home.accesses.none')}</p>
       ) : (
         <ul class="lines">
           {view.accesses.map((line) => (

@@ -1,17 +1,20 @@
+import { useState } from 'preact/hooks';
 import { Data, Empty, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
+import { More, STEP } from '../parts/more.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { participantText } from './participant.ts';
 
 /** What the patients see of this researcher. */
 export function Page() {
-  const accesses = useCall('researcher.accesses', undefined);
+  const [limit, setLimit] = useState(STEP);
+  const accesses = useCall('researcher.accesses', { limit });
   return (
     <Frame isWide title={t('researcher.accesses.title')} lead={t('researcher.accesses.lead')}>
       <Ready state={accesses} what={t('researcher.reading')}>
-        {({ lines, height, signers, total }) =>
-          lines.length === 0 ? (
+        {({ lines, older, height, signers, total }) =>
+          lines.length + older === 0 ? (
             <Empty title={t('researcher.accesses.empty')}>
               <p>{t('researcher.accesses.empty.text')}</p>
             </Empty>
@@ -50,6 +53,7 @@ export function Page() {
                   },
                 ]}
               />
+              <More older={older} onMore={() => setLimit(2 * limit)} />
               <ProofLine height={height} signers={signers} total={total} />
             </>
           )

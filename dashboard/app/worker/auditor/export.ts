@@ -100,10 +100,10 @@ async function exportProof(
   options: CallOptions,
 ): Promise<ExportedFile> {
   const patient = await patientOf(client, text, options);
-  const { lines, height } = await client.audit.whoHasSeen(patient, options);
+  const { older: count, height } = await client.audit.newest(patient, { ...options, limit: 0 });
   const bytes = await client.audit.export(patient, options);
   const name = `phr-audit-${toHex(patient).slice(0, 16)}.phr-audit`;
-  return { name, mediaType: 'application/octet-stream', bytes, count: lines.length, height };
+  return { name, mediaType: 'application/octet-stream', bytes, count, height };
 }
 
 /** By the whole number, or by as much of it as the events show. @throws ClientError `not-found` unless it is one patient's */

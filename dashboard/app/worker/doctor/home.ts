@@ -1,5 +1,6 @@
 import { equalBytes } from '#crypto';
 import type { WorkerContext } from '../context.ts';
+import { openRequests } from '../request.ts';
 import { EMERGENCIES_LOOKED_AT, emergenciesFor } from '../emergencies.ts';
 import { proofAt } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
@@ -33,14 +34,14 @@ async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, 'wor
   const { client } = context.signedIn();
   const options = { signal: context.signal };
   const [requests, received, emergencies, head] = await Promise.all([
-    client.sharing.requests(options),
+    openRequests(client, options),
     client.sharing.received(options),
     emergenciesFor(client, { limit: EMERGENCIES_LOOKED_AT }, options),
     client.head(options),
   ]);
   const nowMs = Date.now();
   return {
-    requests: requests.filter(({ status }) => status === 'open').length,
+    requests,
     shared: received.filter(({ revokedHeight, expiresAtMs }) => revokedHeight === null && expiresAtMs > nowMs)
       .length,
     emergencies: emergencies.concerns.filter(

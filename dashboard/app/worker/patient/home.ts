@@ -5,6 +5,7 @@ import type { ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../context.ts';
 import { auditLines } from './audit.ts';
 import type { AccessLine } from './audit.ts';
+import { openRequests } from '../request.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
 
@@ -18,12 +19,16 @@ export interface HomeView {
   /** The newest lines of who has seen her data. */
   accesses: AccessLine[];
   accessCount: number;
+  /** No older line is left that could be of somebody else. */
+  isWhole: boolean;
 }
+
+const LINES_LOOKED_AT = 50;
 
 export async function home(context: WorkerContext): Promise<HomeView> {
   const self = selfOf(context);
   const { client, patient, options } = self;
-  const [found, audit] = await Promise.all([waitingFor(self), auditLines(self)]);
+  const [found, audit] = await Promise.all([waitingFor(self), auditLines(self, LINES_LOOKED_AT)]);
   const byOthers = audit.lines.filter(
     // What one did in a row is one visit.
     ({ actor }, i) => actor !== toHex(patient) && actor !== audit.lines[i - 1]?.actor,
@@ -32,7 +37,8 @@ export async function home(context: WorkerContext): Promise<HomeView> {
     proof: await proofAt(client, audit.height, options),
     ...found,
     accesses: byOthers.slice(0, 5),
-    accessCount: audit.lines.length,
+    accessCount: audit.lines.length + audit.older,
+    isWhole: audit.older === 0,
   };
 }
 
@@ -40,12 +46,12 @@ export async function home(context: WorkerContext): Promise<HomeView> {
 async function waitingFor(self: Self): Promise<Pick<HomeView, 'requests' | 'assignments' | 'emergencies'>> {
   const { client, patient, options } = self;
   const [requests, assignments, emergencies] = await Promise.all([
-    client.sharing.requests(options),
+    openRequests(client, options),
     client.care.assignments(patient, options),
     emergenciesNow(self),
   ]);
   return {
-    requests: requests.filter(({ status }) => status === 'open').length,
+    requests,
     assignments: assignments.filter(({ status }) => status === 'proposed').length,
     emergencies,
   };

@@ -14,26 +14,30 @@ export interface AccessLine {
   height: number;
 }
 
-/** What the patients see of this researcher: read from their proven lists, newest first. */
+/** What the patients see of this researcher: read from the newest `limit` lines of their proven lists, newest first. */
 export async function accesses(
   client: PhrClient,
   options: CallOptions,
-): Promise<{ lines: AccessLine[]; height: number; signers: number; total: number }> {
+  { limit }: { limit: number },
+): Promise<{ lines: AccessLine[]; older: number; height: number; signers: number; total: number }> {
   const views = await studies(client, options);
   const protocolOf = new Map(
     views.flatMap(({ protocol, shared }) => shared.map(({ grant }) => [grant, protocol] as const)),
   );
   const patients = [...new Set(views.flatMap(({ shared }) => shared.map(({ patient }) => patient)))];
   const lists = await Promise.all(
-    patients.map((patient) => client.audit.whoHasSeen(fromHex(patient), options)),
+    patients.map(async (patient) => ({
+      patient,
+      ...(await client.audit.newest(fromHex(patient), { ...options, limit })),
+    })),
   );
-  const lines = lists.flatMap(({ patient, lines: all }) =>
-    all
+  const lines = lists.flatMap(({ patient, entries }) =>
+    entries
       .filter(({ actor, kind }) => equalBytes(actor, client.keys.id) && kind.startsWith('access.'))
       .map((line) => ({
         transaction: toHex(line.transaction),
         kind: line.kind,
-        patient: toHex(patient),
+        patient,
         protocol: line.grant === null ? '' : (protocolOf.get(toHex(line.grant)) ?? ''),
         records: line.records.length,
         timeMs: line.timeMs,
@@ -44,6 +48,7 @@ export async function accesses(
   const signers = lists.length === 0 ? 0 : await client.chain.signers(height, options);
   return {
     lines: lines.toSorted((a, b) => b.height - a.height),
+    older: lists.reduce((sum, { older }) => sum + older, 0),
     height: lists.length === 0 ? 0 : height,
     signers,
     total: institutionsOf(client).length,
