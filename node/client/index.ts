@@ -5,20 +5,12 @@ export * from './wire/api-advice.ts';
 export * from './wire/api-mail.ts';
 export { Account, ACCOUNT_NAME_LENGTH_MAX, unlockAccount } from './account/account.ts';
 export type { AccountNode, Unlock, WrapLine } from './account/account.ts';
-export { Audit } from './audit/audit.ts';
+export { Audit, recordedBy } from './audit/audit.ts';
 export type { AuditList, PlacedLine } from './audit/audit.ts';
 export { AUDIT_FILE_BYTES_MAX, auditStretches, verifyAudit } from './audit/audit-file.ts';
 export type { AuditFacts, AuditStretch, VerifiedAudit } from './audit/audit-file.ts';
 export type { ByteSource } from './audit/audit-layout.ts';
-export {
-  auditCsv,
-  auditNdjson,
-  auditRange,
-  auditTable,
-  heightsIn,
-  linesIn,
-  recordedBy,
-} from './audit/audit-lines.ts';
+export { auditCsv, auditNdjson, auditRange, auditTable, heightsIn, linesIn } from './audit/audit-lines.ts';
 export type { AuditRange, HeightRange } from './audit/audit-lines.ts';
 export type { StoredBlock } from './wire/block-exchange.ts';
 export type { AdviceNote, AdviceThread } from './sharing/advice.ts';

@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
-import type { TransactionKind } from '#consensus/ledger';
 import type { AuditStretch, VerifiedAudit } from './audit-file.ts';
+import { recordedBy } from './audit.ts';
 import type { PlacedLine } from './audit.ts';
 import { ClientError } from '../wire/client-error.ts';
 
@@ -33,14 +33,6 @@ const COLUMNS = [
   'records',
 ] as const;
 type Row = Readonly<Record<(typeof COLUMNS)[number], string | number | readonly string[] | null>>;
-
-/**
- * Whose word a line is. `ledger`: nothing of the kind happens without the line. `client`: what a person opened, searched,
- * exported or printed with keys of her own, which her client says and no node can see.
- */
-export function recordedBy(kind: TransactionKind): 'ledger' | 'client' {
-  return kind === 'access.report' || kind === 'access.search' ? 'client' : 'ledger';
-}
 
 /**
  * The lines of some blocks.

@@ -1,5 +1,5 @@
 import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
-import type { AuditLine } from '#consensus/ledger';
+import type { AuditLine, TransactionKind } from '#consensus/ledger';
 import { readEach } from '../proven/counted-list.ts';
 import type { Newest } from '../proven/newest.ts';
 import { refusalsSchema } from '../wire/api.ts';
@@ -18,6 +18,14 @@ export interface AuditList {
   /** Complete up to this block: the length of the list is proven, and so is every line. */
   readonly height: number;
   readonly lines: readonly PlacedLine[];
+}
+
+/**
+ * Whose word a line is. `ledger`: nothing of the kind happens without the line. `client`: what a person opened, searched,
+ * exported or printed with keys of her own, which her client says and no node can see.
+ */
+export function recordedBy(kind: TransactionKind): 'ledger' | 'client' {
+  return kind === 'access.report' || kind === 'access.search' ? 'client' : 'ledger';
 }
 
 /** What the page "Who has seen my data" shows. */
