@@ -58,3 +58,24 @@ export async function type(control: Locator, text: string): Promise<void> {
   await keyboard.press('ControlOrMeta+A');
   await keyboard.insertText(text);
 }
+
+/** A key on the first of these. */
+export async function hit(target: Locator, key = 'Enter'): Promise<void> {
+  await reach(target.first());
+  await target.page().keyboard.press(key);
+}
+
+/** What somebody does on a page with the keyboard alone; things go by the names that a screen reader says. */
+export const keyboardOf = (page: Page) => ({
+  press: (name: string | RegExp) => hit(page.getByRole('button', { name, exact: true })),
+  follow: (name: string | RegExp) => hit(page.getByRole('link', { name, exact: true })),
+  menu: (name: string) => hit(page.getByRole('navigation').getByRole('link', { name })),
+  choose: (name: string) => hit(page.getByLabel(name, { exact: true }), 'Space'),
+  enter: () => page.keyboard.press('Enter'),
+  type: async (label: string, text: string): Promise<void> => {
+    await reach(page.getByLabel(label, { exact: true }).first());
+    await page.keyboard.type(text);
+  },
+  /** Until these words are in what has the focus: they are read aloud then, and in sight. */
+  hear: (text: string | RegExp) => page.locator(':focus').filter({ hasText: text }).waitFor(),
+});

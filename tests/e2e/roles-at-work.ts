@@ -5,7 +5,7 @@ import { CLINIC_PEOPLE } from '../../scripts/devnet/scenario/clinic-people.ts';
 import { STUDIES } from '../../scripts/devnet/scenario/clinic-plan.ts';
 import type { ClinicWorld } from './clinic-world.ts';
 import { arrive } from './journey-steps.ts';
-import { hit, keyboardOf } from './keyboard-steps.ts';
+import { hit, keyboardOf } from './keyboard.ts';
 import { say } from './words.ts';
 
 let world: ClinicWorld;

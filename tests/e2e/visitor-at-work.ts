@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClinicWorld } from './clinic-world.ts';
 import { arrive, PASSPHRASE } from './journey-steps.ts';
-import { hit, keyboardOf } from './keyboard-steps.ts';
+import { hit, keyboardOf } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** Somebody applies, forgets her passphrase and loses everything, without a mouse. Each test goes on from the one before. */
