@@ -2,13 +2,16 @@ import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import type { PhrClient } from '#node/client';
 import { safeHarborFindings, studyPurpose } from '#node/records';
+import { sharedWith } from '../../../dashboard/app/pages/parts/share-range.ts';
 import { cardsIn } from '../../../dashboard/app/pages/researcher/cards.ts';
 import { administratorCalls } from '../../../dashboard/app/worker/administrator/calls.ts';
 import { auditorCalls } from '../../../dashboard/app/worker/auditor/calls.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
 import type { EventFilter } from '../../../dashboard/app/worker/auditor/events.ts';
 import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
+import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { researcherCalls } from '../../../dashboard/app/worker/researcher/calls.ts';
+import { studyAndMessage } from '../../../dashboard/app/worker/study.ts';
 import { admit, failure, openClinic, readings } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
 import { START_MS } from '../client/fake-node.ts';
@@ -17,8 +20,8 @@ const EVERYTHING: EventFilter = { groups: [], concerning: '', institution: '', f
 const STUDY = { protocol: 'PHR-2026-014', title: 'Heart rate' };
 
 /** What the worker gives its handlers, without a worker. */
-function contextOf(client: PhrClient): WorkerContext {
-  const person = { id: toHex(client.keys.id), role: 'administrator', state: 'active', name: '' } as const;
+function contextOf(client: PhrClient, role: 'administrator' | 'patient' = 'administrator'): WorkerContext {
+  const person = { id: toHex(client.keys.id), role, state: 'active', name: '' } as const;
   return {
     signedIn: () => ({ client, person }),
     signal: new AbortController().signal,
@@ -38,7 +41,7 @@ beforeAll(async () => {
   const { network, maria, administrators } = clinic;
   rita = await admit(network, 'rita', 'researcher', 1);
   await maria.records.upload({ patient: maria.keys.id, records: readings(8) });
-  [first, second] = administrators.map(contextOf) as [WorkerContext, WorkerContext];
+  [first, second] = administrators.map((one) => contextOf(one)) as [WorkerContext, WorkerContext];
 });
 
 describe("an administrator's calls", () => {
@@ -250,6 +253,46 @@ describe("a researcher's calls", () => {
       'input-invalid',
     );
   });
+});
+
+describe('the study of a request', () => {
+  it('is shown to the patient, and the share that answers stands under it for both', async () => {
+    const [researcher, patient] = [contextOf(rita), contextOf(clinic.maria, 'patient')];
+    const study = { protocol: 'PHR-2026-015', title: 'Sleep' };
+    const asked = {
+      patient: toHex(clinic.maria.keys.id),
+      to: '',
+      ...study,
+      message: 'One thing: your pulse.',
+    };
+    await researcherCalls['researcher.ask'](researcher, asked);
+    const open = (await clinic.maria.sharing.requests()).find(({ status }) => status === 'open');
+    const request = toHex(open!.id);
+    expect(await patientCalls['patient.request'](patient, { id: request })).toMatchObject({
+      study,
+      message: asked.message,
+    });
+    const { grant } = await patientCalls['patient.share'](patient, {
+      ...sharedWith(await patientCalls['patient.recipients'](patient, undefined), toHex(rita.keys.id)),
+      categories: ['vital-signs'],
+      months: ['2026-11'],
+      expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,
+      message: '',
+      request,
+    });
+    const studies = await researcherCalls['researcher.studies'](researcher, undefined);
+    expect(studies.find(({ protocol }) => protocol === study.protocol)).toMatchObject({
+      ...study,
+      shared: [{ grant }],
+    });
+    const shares = await patientCalls['patient.grants'](patient, undefined);
+    expect(shares.find(({ id }) => id === grant)).toMatchObject({ study, purpose: 'HRESCH' });
+  });
+
+  it.each(['Please: share.', 'HRESCH none: share.', `HRESCH PHR-1 ${'long '.repeat(20)}title: share.`])(
+    'is none in "%s", which stays whole',
+    (message) => expect(studyAndMessage(message)).toEqual({ study: null, message }),
+  );
 });
 
 it('a list of cards gives each account once, however it is written, and names the lines that hold none', () => {

@@ -17,7 +17,7 @@ import type { PatientLine } from '../../worker/doctor/patients.ts';
 import type { Recipient } from '../../worker/record/recipients.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
-import { defaultShare } from '../parts/share-range.ts';
+import { defaultShare, sharedWith } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
 import { recipientText, shareInputOf, shareSteps } from '../parts/share-steps.tsx';
 import { patientText } from '../parts/names.ts';
@@ -68,7 +68,7 @@ function Wizard({
   const known = patients.some(({ id }) => id === asked.get('patient'));
   const initial: Values = {
     ...defaultShare(nowMs),
-    delegate: asked.get('to') ?? '',
+    ...sharedWith(recipients, asked.get('to') ?? ''),
     patient: known ? (asked.get('patient') ?? '') : '',
   };
   const [patient, setPatient] = useState(initial.patient);

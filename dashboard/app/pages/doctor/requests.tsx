@@ -8,6 +8,7 @@ import {
   Link,
   Page as Frame,
   Panel,
+  Summary,
   Tag,
   TextArea,
   Time,
@@ -17,6 +18,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { DoctorRequest } from '../../worker/doctor/requests.ts';
 import { t } from '../../words/translate.ts';
 import { More, STEP } from '../parts/more.tsx';
+import { studyRow } from '../parts/study-row.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { statusText } from '../parts/request-status.ts';
 import { personText } from '../parts/names.ts';
@@ -117,6 +119,7 @@ function Line({
         )}
         <Time atMs={timeMs} />
       </span>
+      {request.study === null ? null : <Summary rows={studyRow(request.study)} />}
       {message === '' ? null : (
         <p class="said">
           <Data>{message}</Data>

@@ -28,6 +28,15 @@ export function defaultShare(nowMs: number): ShareValues {
   return { delegate: '', categories: [], from, to, withUndated: true, purpose: 'TREAT', until, message: '' };
 }
 
+/** A share with this person, and what it is most likely for: a researcher treats nobody. */
+export const sharedWith = (
+  recipients: readonly { id: string; role: string }[],
+  delegate: string,
+): Pick<ShareValues, 'delegate' | 'purpose'> => ({
+  delegate,
+  purpose: recipients.find(({ id }) => id === delegate)?.role === 'researcher' ? 'HRESCH' : 'TREAT',
+});
+
 /** The last months, newest first. */
 export function recentMonthsOf(nowMs: number, count: number): string[] {
   const now = new Date(nowMs);

@@ -6,7 +6,7 @@ import { categoryName, categoryNames, purposeName } from '../../words/clinical/n
 import { t } from '../../words/translate.ts';
 import { personText } from './names.ts';
 import { periodText } from './share-period.ts';
-import { compartmentsIn, monthsIn, recentMonthsOf } from './share-range.ts';
+import { compartmentsIn, monthsIn, recentMonthsOf, sharedWith } from './share-range.ts';
 import type { ShareValues } from './share-range.ts';
 
 const PURPOSES = ['TREAT', 'HRESCH', 'PATRQT', 'FAMRQT'] as const;
@@ -59,7 +59,7 @@ function whoStep(recipients: readonly Recipient[]): Step<ShareValues> {
         hint={t('sharing.new.who.hint')}
         problems={problems}
         value={values.delegate}
-        onChange={(delegate) => set({ delegate })}
+        onChange={(delegate) => set(sharedWith(recipients, delegate))}
         options={[
           { value: '', label: t('sharing.new.who.choose') },
           ...recipients.map((each) => ({ value: each.id, label: recipientText(each) })),

@@ -4,14 +4,15 @@ import { Data, Link, Agreed, Page as Frame, Panel, Summary, TextArea, Time } fro
 import type { Problem } from '../../design/index.ts';
 import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { RequestLine } from '../../worker/patient/sharing.ts';
+import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { KeptForm } from '../parts/kept-form.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { statusText } from '../parts/request-status.ts';
+import { studyRow } from '../parts/study-row.tsx';
 import { personText } from '../parts/names.ts';
 
-type RequestView = RequestLine & { message: string; speciality: string };
+type RequestView = OutputOf<'patient.request'>;
 
 export function Page({ parameters }: PageProps) {
   const state = useCall('patient.request', { id: parameters['id'] ?? '' });
@@ -55,6 +56,7 @@ function Facts({ request }: { request: RequestView }) {
             ),
           },
           { label: t('patient.request.when'), value: <Time atMs={timeMs} /> },
+          ...studyRow(request.study),
           {
             label: t('patient.request.message'),
             value:

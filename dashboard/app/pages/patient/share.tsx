@@ -8,7 +8,7 @@ import type { Recipient } from '../../worker/record/recipients.ts';
 import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
-import { defaultShare } from '../parts/share-range.ts';
+import { defaultShare, sharedWith } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
 import { recipientText, shareInputOf, shareSteps } from '../parts/share-steps.tsx';
 import { Outcome } from '../parts/outcome.tsx';
@@ -33,7 +33,7 @@ function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
   const nowMs = useMemo(() => Date.now(), []);
   const asked = new URLSearchParams(query.value);
   const request = asked.get('request') ?? undefined;
-  const initial = { ...defaultShare(nowMs), delegate: asked.get('to') ?? '' };
+  const initial = { ...defaultShare(nowMs), ...sharedWith(recipients, asked.get('to') ?? '') };
   const submit = async (values: ShareValues): Promise<void> => {
     const signed = await share.run(shareInputOf(values, request));
     if (signed !== undefined) setDone(signed);

@@ -8,6 +8,7 @@ import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { periodText } from '../parts/share-period.ts';
 import { useQuestion } from '../../state/use-question.ts';
+import { studyRow } from '../parts/study-row.tsx';
 import { TakeBack } from '../parts/take-back.tsx';
 import { personText } from '../parts/names.ts';
 import { Answers, useUnread } from '../contact/advice.tsx';
@@ -112,6 +113,7 @@ function GrantPanel({
           ...(grant.purpose === ''
             ? []
             : [{ label: t('patient.sharing.why'), value: purposeName(grant.purpose) }]),
+          ...studyRow(grant.study),
         ]}
       />
       {onRevoke === undefined ? null : (

@@ -1,9 +1,11 @@
 import { toHex } from '#crypto';
 import type { GrantRequest, PersonRole } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#node/client';
+import type { Study } from '#node/records';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
 import { requestToMe } from '../request.ts';
+import { studyAndMessage } from '../study.ts';
 import { keepAsked, namesOfPatients } from './known.ts';
 
 /** A request to see something, as either side sees it. Ids are hex. */
@@ -22,6 +24,7 @@ export interface DoctorRequest {
   height: number;
   grant: string;
   message: string;
+  study: Study | null;
   /** Why it was refused, when it was one of ours. */
   reason: string;
 }
@@ -75,10 +78,11 @@ async function lineOf(
     timeMs: request.timeMs,
     height: request.height,
     grant: request.grant === null ? '' : toHex(request.grant),
-    message:
+    ...studyAndMessage(
       direction === 'to-me'
         ? await client.sharing.message(request, options).then((text) => text ?? '', unreadable)
         : '',
+    ),
     reason:
       direction === 'from-me'
         ? await client.sharing.refusal(request, options).then((text) => text ?? '', unreadable)

@@ -1,7 +1,8 @@
 import { toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
 import type { GrantRequest } from '#consensus/ledger';
-import { ClientError } from '#node/client';
+import { ClientError, mapConcurrently } from '#node/client';
+import type { Study } from '#node/records';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import { grantOnRecord } from '../record/consent.ts';
 import type { ShareInput } from '../record/consent.ts';
@@ -9,6 +10,7 @@ import type { WorkerContext } from '../context.ts';
 import { requestToMe } from '../request.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
+import { studyAndMessage, studyAskedIn } from '../study.ts';
 import { revokeShare, sharesIn, termsOnRecord } from '../record/shares.ts';
 import type { GivenShare } from '../record/shares.ts';
 
@@ -17,6 +19,8 @@ export interface GrantLine extends GivenShare {
   delegateRole: string;
   issuerName: string;
   isOwn: boolean;
+  /** Known of a running share with a researcher that answered a request to the reader. */
+  study: Study | null;
 }
 
 export interface RequestLine {
@@ -38,14 +42,20 @@ export async function grants(context: WorkerContext): Promise<GrantLine[]> {
   const [all, terms] = await Promise.all([client.sharing.grantsOf(patient, options), termsOnRecord(self)]);
   const ids = all.flatMap(({ delegate, issuer }) => [toHex(delegate), toHex(issuer)]);
   const [names, roles] = await Promise.all([namesOf(client, ids, options), rolesOf(self, ids)]);
-  return sharesIn(all, terms, names)
-    .map((share) => ({
-      ...share,
-      delegateRole: roles.get(share.delegate) ?? '',
-      issuerName: names.get(share.issuer) ?? '',
-      isOwn: share.issuer === toHex(patient),
-    }))
-    .toSorted((a, b) => b.createdMs - a.createdMs);
+  const studyOf = async ({ id, delegate, state }: GivenShare): Promise<Study | null> => {
+    if (state !== 'running' || roles.get(delegate) !== 'researcher') return null;
+    const asked = all.find((one) => toHex(one.id) === id)?.request ?? null;
+    // A share is listed, and can be taken back, also when its request went to a doctor or can not be read.
+    return asked === null ? null : await studyAskedIn(client, toHex(asked), options).catch(() => null);
+  };
+  const lines = await mapConcurrently(sharesIn(all, terms, names), async (share) => ({
+    ...share,
+    study: await studyOf(share),
+    delegateRole: roles.get(share.delegate) ?? '',
+    issuerName: names.get(share.issuer) ?? '',
+    isOwn: share.issuer === toHex(patient),
+  }));
+  return lines.toSorted((a, b) => b.createdMs - a.createdMs);
 }
 
 async function rolesOf({ client, options }: Self, ids: readonly string[]): Promise<Map<string, string>> {
@@ -115,7 +125,7 @@ const requestLine = ({ id, from, status, timeMs, height, grant }: GrantRequest) 
 export async function request(
   context: WorkerContext,
   input: { id: string },
-): Promise<RequestLine & { message: string; speciality: string }> {
+): Promise<RequestLine & { study: Study | null; message: string; speciality: string }> {
   const self = selfOf(context);
   const { client, options } = self;
   const found = await requestToMe(client, input.id, options);
@@ -125,7 +135,7 @@ export async function request(
   const profile = person === undefined ? null : await profileOf(client, person, options);
   return {
     ...line,
-    message: (await client.sharing.message(found, options)) ?? '',
+    ...studyAndMessage((await client.sharing.message(found, options)) ?? ''),
     speciality: profile?.speciality ?? '',
   };
 }

@@ -1,8 +1,9 @@
 import { toHex } from '#crypto';
 import type { CoveringLetter } from '#node/client';
-import { consentRecord } from '#node/records';
+import { consentRecord, studyPurpose } from '#node/records';
 import { idOf } from '../directory.ts';
 import type { Self } from '../self.ts';
+import { studyAskedIn } from '../study.ts';
 import { holdingRecords, holdsIn, ownerOf } from './holding.ts';
 import { personOrNothing } from './person.ts';
 import { groundOf, resourceIn } from './read.ts';
@@ -34,9 +35,13 @@ export async function grantOnRecord(
   const { categories, months, purpose, expiresAtMs, request } = input;
   const letter = await letterFor(self, input);
   const further = purpose === 'HRESCH' ? [] : await heldBefore(self, input);
+  // The researcher's pages list and export a share under the study that its purpose names.
+  const study =
+    purpose === 'HRESCH' && request !== undefined ? await studyAskedIn(client, request, options) : null;
+  const why = study === null ? purpose : studyPurpose(study);
   const share = { name: toHex(patient) + JSON.stringify(input), categories, months, further };
   const signed = await grantParts(client, share, async (part, first) => {
-    const init = { patient, delegate: idOf(input.delegate), ...part, purpose, expiresAtMs };
+    const init = { patient, delegate: idOf(input.delegate), ...part, purpose: why, expiresAtMs };
     if (first !== undefined)
       return await client.sharing.grant({ ...init, letter: { partOf: toHex(first.grant) } }, options);
     const answered = request === undefined ? {} : { request: idOf(request) };

@@ -31,6 +31,7 @@ export const words: Translation<typeof en> = {
   'sharing.new.months.wrong': 'يجب ألا يكون الشهر الأول بعد الأخير',
   'sharing.new.months': 'الأشهر',
   'sharing.new.why': 'لماذا، وحتى متى؟',
+  'sharing.study': 'الدراسة',
   'sharing.new.purpose': 'الغرض',
   'sharing.new.until': 'حتى',
   'sharing.new.until.hint': 'سنة على الأكثر. ينتهي حينها من تلقاء نفسه.',

@@ -30,6 +30,7 @@ export const words = {
   'sharing.new.months.wrong': 'The first month must not be after the last',
   'sharing.new.months': 'Months',
   'sharing.new.why': 'Why, and until when?',
+  'sharing.study': 'Study',
   'sharing.new.purpose': 'Purpose',
   'sharing.new.until': 'Until',
   'sharing.new.until.hint': 'At most a year. It ends by itself then.',
