@@ -321,7 +321,7 @@ describe('who has seen my data', () => {
     const item = page.getByRole('listitem').filter({ has: line });
     expect(await item.innerText()).toContain('recorded by the network');
     const searched = page.getByRole('listitem').filter({ hasText: 'Bob Whitfield searched' });
-    expect(await searched.innerText()).toContain('reported by the doctor’s program');
+    expect(await searched.innerText()).toContain('reported by the reader’s program');
     await line.click();
     await heading(say('patient.line.title')).waitFor();
     await page.getByText(say('patient.line.unknown')).waitFor();

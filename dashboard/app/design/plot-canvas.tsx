@@ -61,7 +61,7 @@ function optionsOf(element: HTMLElement, { series, height, syncKey, onFrame }: D
     // Seconds of the browser's own zone: the same as in every other time of the page.
     series: [
       {
-        value: (_, at: number | null) => (at === null ? '' : whenText(series, at * 1000)),
+        value: legendValue((at) => whenText(series, at * 1000), ''),
         label: t('record.plot.time'),
       },
       ...series.lines.flatMap((line, i) => drawnAs(line, { unit: series.unit, isSecond: i > 0, color })),
@@ -95,6 +95,15 @@ function optionsOf(element: HTMLElement, { series, height, syncKey, onFrame }: D
   };
 }
 
+/** What the legend says of a column: the value under the pointer, and the newest while nobody points. */
+const legendValue =
+  (text: (value: number) => string, none: string) =>
+  (plot: UPlot, pointed: number | null, column: number, index: number | null): string => {
+    const values = plot.data[column];
+    const value = index === null ? values?.[values.length - 1] : pointed;
+    return value == null ? none : text(value);
+  };
+
 const DASH = [7, 4];
 
 /** The columns of a line as `columnsOf` gives them; the second line of a plot is dashed. */
@@ -102,7 +111,7 @@ function drawnAs(
   line: PlotLine,
   { unit, isSecond, color }: { unit: string; isSecond: boolean; color: Color },
 ): UPlot.Series[] {
-  const value = (_: UPlot, found: number | null): string => (found === null ? '–' : numberText(found));
+  const value = legendValue(numberText, '–');
   const edge = (label: string): UPlot.Series => ({
     label,
     value,

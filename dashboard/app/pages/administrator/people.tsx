@@ -69,6 +69,10 @@ export function Page() {
   );
 }
 
+/** Those without a name last. */
+const byName = (a: Line, b: Line): number =>
+  Number(a.name === '') - Number(b.name === '') || a.name.localeCompare(b.name);
+
 function Found({ all, older, text }: { all: readonly Line[]; older: number; text: string }) {
   const wanted = text.trim().toLowerCase();
   const found = all.filter((one) => isNamed(whoText(one), text) || one.id.startsWith(wanted));
@@ -82,7 +86,8 @@ function Found({ all, older, text }: { all: readonly Line[]; older: number; text
   return (
     <Table
       caption={t('administrator.people.caption', { count: found.length + (wanted === '' ? older : 0) })}
-      rows={found}
+      // While older ones are missing the newest stay first: an alphabet with holes would look whole.
+      rows={older === 0 ? found.toSorted(byName) : found}
       pageSize={Number.MAX_SAFE_INTEGER}
       keyOf={({ id }) => id}
       columns={[

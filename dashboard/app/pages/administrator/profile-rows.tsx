@@ -20,7 +20,7 @@ export function nameIn(state: CallState<Detail>): string {
 function saidRows(profile: NonNullable<Detail['profile']>, role: string): SummaryRow[] {
   const { family, given, birthDate, sex, speciality, number, contact, message } = profile;
   const row = (
-    key: 'family' | 'given' | 'born' | 'speciality' | 'number' | 'contact' | 'message',
+    key: 'family' | 'given' | 'born' | 'speciality' | 'number' | 'licence' | 'contact' | 'message',
     text: string,
   ) => ({
     label: t(`administrator.profile.${key}`),
@@ -35,7 +35,7 @@ function saidRows(profile: NonNullable<Detail['profile']>, role: string): Summar
           { label: t('administrator.profile.sex'), value: t(`administrator.sex.${sex || 'unknown'}`) },
         ]
       : [row('speciality', speciality)]),
-    row('number', number),
+    row(role === 'patient' ? 'number' : 'licence', number),
     row('contact', contact),
     ...(message === '' ? [] : [row('message', message)]),
   ];

@@ -30,6 +30,7 @@ export function PatientChoice(props: {
   const chosen =
     known.find(({ id }) => id === patient)?.person ?? (searched?.id === patient ? searched : undefined);
   const found = known.filter(({ person }) => isNamed(person.name, text)).slice(0, SHOWN_MAX);
+  const isStranger = state.kind === 'ready' && patient === '' && text.trim() !== '' && found.length === 0;
   return (
     <div class="stack">
       <TextField
@@ -71,6 +72,7 @@ export function PatientChoice(props: {
           ))}
         </ul>
       )}
+      <p aria-live="polite">{isStranger ? t('doctor.request.stranger') : null}</p>
       {patient !== '' ? null : (
         <PatientSearch
           onFound={(found) => {

@@ -41,6 +41,7 @@ export const words: Translation<typeof en> = {
   'administrator.profile.sex': 'الجنس',
   'administrator.profile.speciality': 'التخصص',
   'administrator.profile.number': 'الرقم',
+  'administrator.profile.licence': 'رقم الرخصة أو الموظف',
   'administrator.profile.contact': 'وسيلة الاتصال',
   'administrator.profile.message': 'الرسالة',
   'administrator.profile.id': 'رقم الحساب',

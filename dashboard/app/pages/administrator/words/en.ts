@@ -42,6 +42,7 @@ export const words = {
   'administrator.profile.sex': 'Sex',
   'administrator.profile.speciality': 'Speciality',
   'administrator.profile.number': 'Number',
+  'administrator.profile.licence': 'Licence or staff number',
   'administrator.profile.contact': 'Contact',
   'administrator.profile.message': 'Message',
   'administrator.profile.id': 'Account number',

@@ -141,6 +141,8 @@ export const words: Translation<typeof en> = {
   'doctor.request.patient.hint': 'جزء من اسم شخص تعرفه، أو الرقم على بطاقة المريض: يستطيع الماسح كتابته.',
   'doctor.request.patient.wrong': 'اختر مريضا: اضغط اسما وُجد، أو أدخل الرقم المكتوب على البطاقة',
   'doctor.request.known': 'مرضى تعرفهم',
+  'doctor.request.stranger':
+    'لا يحمل هذا الاسم أحد من المرضى المدرجين لك. يُعثر على غيرهم بالاسم الكامل ويوم الميلاد، أو ببطاقتهم.',
   'doctor.find.open': 'البحث بالاسم وتاريخ الميلاد',
   'doctor.find.family': 'اسم العائلة',
   'doctor.find.given': 'الاسم الأول',

@@ -116,6 +116,8 @@ export const words = {
   'doctor.request.patient.wrong':
     'Choose a patient: press a name that was found, or enter the number on the card',
   'doctor.request.known': 'Patients whom you know',
+  'doctor.request.stranger':
+    'None of the patients listed for you has this name. Anybody else is found with the full name and the day of birth, or by their card.',
   'doctor.find.open': 'Find by name and date of birth',
   'doctor.find.family': 'Family name',
   'doctor.find.given': 'Given name',

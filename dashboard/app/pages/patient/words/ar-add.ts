@@ -7,7 +7,7 @@ export const addWords: Translation<typeof en> = {
   'patient.add.reading': 'قراءة',
   'patient.add.document': 'مستند',
   'patient.add.entry': 'حساسية أو حالة مرضية أو دواء أو موعد',
-  'patient.add.import': 'استيراد من عيادة أو تطبيق',
+  'patient.add.import': 'استيراد',
   'patient.add.ways': 'طرق الإضافة',
   'patient.reading.sign': 'ما الذي قيس',
   'patient.reading.value': 'القيمة',

@@ -13,10 +13,10 @@ export const sharingWords: Translation<typeof en> = {
   'patient.accesses.empty': 'لا سطر من هذا النوع',
   'patient.accesses.empty.text': 'لم يفعل أحد شيئا من هذا النوع بسجلك.',
   'patient.accesses.certainty.construction': 'سجلته الشبكة',
-  'patient.accesses.certainty.word': 'أبلغ به برنامج الطبيب',
+  'patient.accesses.certainty.word': 'أبلغ به برنامج القارئ',
   'patient.accesses.certainty.title': 'مدى يقين السطر',
   'patient.accesses.certainty.text':
-    '«سجلته الشبكة»: لا تفتح المؤسسات شيئا ولا تغيره دون كتابة هذا السطر. «أبلغ به برنامج الطبيب»: الطبيب المعالج يحمل مفاتيحك، فيقول برنامجه بنفسه ما فتحه؛ وقد يسكت برنامج معدّل.',
+    '«سجلته الشبكة»: لا تفتح المؤسسات شيئا ولا تغيره دون كتابة هذا السطر. «أبلغ به برنامج القارئ»: الطبيب المعالج يحمل مفاتيحك، فيقول برنامجه بنفسه ما فتحه، وكذلك يبلغ برنامج كل من يبحث عن بحثه؛ وقد يسكت برنامج معدّل.',
   'patient.accesses.refused': 'رفضته مؤسستك',
   'patient.accesses.refused.text':
     'ما رفضت مؤسستك فتحه، أحدث الحالات. هذا قولها وليس مثبتا؛ وللمؤسسات الأخرى قوائمها.',

@@ -7,7 +7,7 @@ export const addWords = {
   'patient.add.reading': 'A reading',
   'patient.add.document': 'A document',
   'patient.add.entry': 'Allergy, condition, medicine or appointment',
-  'patient.add.import': 'Import from a clinic or an app',
+  'patient.add.import': 'Import',
   'patient.add.ways': 'Ways to add',
   'patient.reading.sign': 'What was measured',
   'patient.reading.value': 'Value',

@@ -10,10 +10,10 @@ export const sharingWords = {
   'patient.accesses.empty': 'No line of this kind',
   'patient.accesses.empty.text': 'Nobody has done anything of this kind with your record.',
   'patient.accesses.certainty.construction': 'recorded by the network',
-  'patient.accesses.certainty.word': 'reported by the doctor’s program',
+  'patient.accesses.certainty.word': 'reported by the reader’s program',
   'patient.accesses.certainty.title': 'How sure a line is',
   'patient.accesses.certainty.text':
-    '“Recorded by the network”: the institutions open nothing and change nothing without writing this line. “Reported by the doctor’s program”: a doctor in charge holds your keys, so their program says itself what it opened; a changed program could keep quiet.',
+    '“Recorded by the network”: the institutions open nothing and change nothing without writing this line. “Reported by the reader’s program”: a doctor in charge holds your keys, so their program says itself what it opened, as anybody’s does of a search; a changed program could keep quiet.',
   'patient.accesses.refused': 'Refused by your institution',
   'patient.accesses.refused.text':
     'What your institution itself refused to open, the newest cases. This is its word, not proven; other institutions keep lists of their own.',

@@ -31,7 +31,7 @@ export const words: Translation<typeof en> = {
   'record.list.incomplete': 'يوجد أكثر مما تعرضه هذه القائمة.',
   'record.list.asked': 'ساعد حاسوب مؤسستك في هذا البحث. رأى أي السجلات تطابق، ولم ير الكلمات.',
   'record.list.unshared': 'لم يُشارَك معك شيء من هذا النوع',
-  'record.when': 'متى حدث',
+  'record.when': 'متى',
   'record.by': 'المصدر',
   'record.written': 'أُدخل في السجل',
   'record.written.device': 'جهاز للمريض',

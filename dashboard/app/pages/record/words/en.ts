@@ -23,7 +23,7 @@ export const words = {
   'record.list.asked':
     'Your institution’s computer helped with this search. It saw which records match, not the words.',
   'record.list.unshared': 'Nothing of this kind is shared with you',
-  'record.when': 'When it happened',
+  'record.when': 'When',
   'record.by': 'Comes from',
   'record.written': 'Put into the record',
   'record.written.device': 'A device of the patient',
