@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 import type { CID, GrantTerms } from '#crypto';
-import { ACCESS_ITEMS_MAX, readGrant, readRequest, stateKeys } from '#consensus/ledger';
+import { ACCESS_ITEMS_MAX, readGrant, stateKeys } from '#consensus/ledger';
 import type { Grant, GrantRequest } from '#consensus/ledger';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
@@ -15,6 +15,7 @@ import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import type { CoveringLetter } from './covering-letter.ts';
 import type { SharedOpening } from './shared-opening.ts';
 import type { Submitted } from '../wire/submission.ts';
+import { newestRequests } from './requests.ts';
 
 export interface GrantInit extends Selection {
   readonly delegate: Uint8Array;
@@ -74,22 +75,23 @@ export class Sharing {
 
   /** Requests that were addressed to this person, answered ones too. */
   async requests(options: CallOptions = {}): Promise<GrantRequest[]> {
-    return await this.#requestsIn('requests-to', options);
+    return await this.#allRequests('received', options);
   }
 
   /** Requests that this person sent, answered ones too. */
   async sent(options: CallOptions = {}): Promise<GrantRequest[]> {
-    return await this.#requestsIn('requests-from', options);
+    return await this.#allRequests('sent', options);
   }
 
-  async #requestsIn(list: 'requests-to' | 'requests-from', options: CallOptions): Promise<GrantRequest[]> {
-    const ids = await readList(this.#connection, list, this.#connection.keys.id, options);
-    return await readEach(this.#connection, ids, stateKeys.request, readRequest, options);
+  async #allRequests(way: 'received' | 'sent', options: CallOptions): Promise<GrantRequest[]> {
+    return (
+      await this.newestRequests(way, { ...options, limit: Number.POSITIVE_INFINITY })
+    ).entries.toReversed();
   }
 
   /** The newest requests that this person got or sent, answered ones too. */
   async newestRequests(way: 'received' | 'sent', options: NewestOptions = {}): Promise<Newest<GrantRequest>> {
-    return await (await import('./requests.ts')).newestRequests(this.#connection, way, options);
+    return await newestRequests(this.#connection, way, options);
   }
 
   /** Why a request of this person was refused; undefined when no reason was given. */

@@ -2,7 +2,7 @@ import '../record/record.css';
 import { Data, Link, Notice, Page as Frame, Panel, Summary, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { AccessLine } from '../../worker/patient/audit.ts';
+import type { AccessLine } from '../../worker/patient/access-lines.ts';
 import { t } from '../../words/translate.ts';
 import { actorText, actText } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';

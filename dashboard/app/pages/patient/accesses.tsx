@@ -15,7 +15,8 @@ import {
 import { saveFile } from '../../design/save-file.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { AccessLine, RefusalLine } from '../../worker/patient/audit.ts';
+import type { AccessLine } from '../../worker/patient/access-lines.ts';
+import type { RefusalLine } from '../../worker/patient/audit.ts';
 import { minuteText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { actText, hasSeen } from './acts.ts';

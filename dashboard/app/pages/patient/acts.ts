@@ -1,4 +1,4 @@
-import type { AccessLine } from '../../worker/patient/audit.ts';
+import type { AccessLine } from '../../worker/patient/access-lines.ts';
 import { hasWord, t } from '../../words/translate.ts';
 import type { words } from './words/en-home.ts';
 import { personText } from '../parts/names.ts';
