@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { objections } from './dashboard-world.ts';
 import { idOf, MovedTime } from './journey-clock.ts';
 import { arrive, enter, press } from './journey-steps.ts';
-import { activate, type } from './keyboard.ts';
+import { activate, pick, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** Two administrators name a guardian; she opens the record in her care, and lays the office down. */
@@ -45,11 +45,11 @@ describe('a guardian', () => {
     const first = await officeOf(0);
     await press(first, say('ties.guardian.office.submit'));
     await first.getByRole('link', { name: say('ties.guardian.office.patient.missing') }).waitFor();
-    await first.getByLabel(say('shell.role.patient'), { exact: true }).selectOption('KELLER, Pia');
-    await first.getByLabel(say('ties.guardian.office.guardian'), { exact: true }).selectOption('KELLER, Pia');
+    await pick(first.getByLabel(say('shell.role.patient'), { exact: true }), 'KELLER, Pia');
+    await pick(first.getByLabel(say('ties.guardian.office.guardian'), { exact: true }), 'KELLER, Pia');
     await press(first, say('ties.guardian.office.submit'));
     await first.getByRole('link', { name: say('ties.guardian.office.same') }).waitFor();
-    await first.getByLabel(say('ties.guardian.office.guardian'), { exact: true }).selectOption('ROTH, Gwen');
+    await pick(first.getByLabel(say('ties.guardian.office.guardian'), { exact: true }), 'ROTH, Gwen');
     await press(first, say('ties.guardian.office.submit'));
     await first.getByText(AGREED).waitFor();
     await first.getByRole('cell', { name: say('ties.guardian.state.proposed') }).waitFor();

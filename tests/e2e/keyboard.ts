@@ -79,3 +79,16 @@ export const keyboardOf = (page: Page) => ({
   /** Until these words are in what has the focus: they are read aloud then, and in sight. */
   hear: (text: string | RegExp) => page.locator(':focus').filter({ hasText: text }).waitFor(),
 });
+
+/** An entry of a drop-down, by the arrows. */
+export async function pick(control: Locator, label: string): Promise<void> {
+  await control.getByRole('option', { name: label, exact: true }).waitFor({ state: 'attached' });
+  await reach(control);
+  const { keyboard } = control.page();
+  await keyboard.press('Home');
+  for (let stops = 0; stops < STOPS_MAX; stops++) {
+    if ((await control.locator('option:checked').innerText()) === label) return;
+    await keyboard.press('ArrowDown');
+  }
+  throw new Error(`the keyboard does not reach ${label}`);
+}

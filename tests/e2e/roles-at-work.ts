@@ -54,7 +54,7 @@ function administratorAtWork(): void {
       await keyboardOf(page).choose(say('administrator.decide.refuse'));
       await keyboardOf(page).press(say('administrator.decide.submit'));
       await page.getByRole('link', { name: /Write why/ }).waitFor();
-      await page.getByLabel(say('administrator.decide.reason'), { exact: true }).fill('No contract yet.');
+      await keyboardOf(page).type(say('administrator.decide.reason'), 'No contract yet.');
       await keyboardOf(page).press(say('administrator.decide.submit'));
       await page.getByText(say('administrator.decided.refused.text')).waitFor();
     });

@@ -49,7 +49,7 @@ export function Page() {
           <>
             <Lines lines={view.lines.filter((line) => isShown(line, filter))} isWhole={view.older === 0} />
             <More older={view.older} onMore={() => setLimit(2 * view.lines.length)} />
-            <ProofLine {...view.proof} />
+            {view.older === 0 ? <ProofLine {...view.proof} /> : null}
             <Refused refusals={view.refusals} />
             <Keep />
             <Notice title={t('patient.accesses.certainty.title')}>

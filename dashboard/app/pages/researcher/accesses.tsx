@@ -54,7 +54,7 @@ export function Page() {
                 ]}
               />
               <More older={older} onMore={() => setLimit(2 * limit)} />
-              <ProofLine height={height} signers={signers} total={total} />
+              {older === 0 ? <ProofLine height={height} signers={signers} total={total} /> : null}
             </>
           )
         }
