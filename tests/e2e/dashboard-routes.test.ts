@@ -150,8 +150,8 @@ describe('every route', () => {
 
   it('of a record prints its banner, its contents and nothing to press', () => {
     expect(found.printed).toEqual([]);
-    // A record and a series, each for patient, guardian and doctor.
-    expect(printed).toBe(6);
+    // A record and a series, each for patient, guardian, doctor and colleague.
+    expect(printed).toBe(8);
   });
 
   visitorAtWork(() => world);

@@ -33,6 +33,9 @@ const ADMINISTRATOR = 'north-admin-1';
 const AUDITOR = 'ada-nilsen';
 const RESEARCHER = 'henrik-solberg';
 
+/** Of a share of vital signs: only there are its single records. */
+const TIMELINE_TAB = 1;
+
 /** Everybody who visits a route. */
 export const VISITORS = [PATIENT, ASKED, GUARDIAN, DOCTOR, DELEGATE, ADMINISTRATOR, AUDITOR, RESEARCHER];
 
@@ -124,12 +127,13 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
     request: await firstLink(asked, '/patient/requests', '/patient/requests/'),
     wardRecord: await firstLink(guardian, ward, `${ward}/records/`),
     grant,
-    sharedRecord: await firstLink(delegate, grant, `${grant}/records/`),
+    sharedRecord: await firstLink(delegate, grant, `${grant}/records/`, TIMELINE_TAB),
   };
 }
 
-async function firstLink(page: Page, list: string, prefix: string): Promise<string> {
+async function firstLink(page: Page, list: string, prefix: string, tab?: number): Promise<string> {
   await arrive(page, list);
+  if (tab !== undefined) await page.getByRole('tab').nth(tab).press('Enter');
   const link = page.locator(`main a[href^="${prefix}"]`).first();
   await link.waitFor();
   return (await link.getAttribute('href')) ?? '';

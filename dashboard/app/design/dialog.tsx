@@ -26,8 +26,12 @@ export function Dialog(props: {
   }, [props.isOpen]);
   // One that only vanished would leave the focus nowhere: closed, it gives it back.
   useLayoutEffect(() => () => box.current?.close(), []);
+  // The browser tells of a closing a frame later: by then the next question may be open.
+  const onClosed = (): void => {
+    if (box.current?.open === false) props.onClose();
+  };
   return (
-    <dialog class="dialog" ref={box} aria-labelledby="dialog-title" onClose={props.onClose}>
+    <dialog class="dialog" ref={box} aria-labelledby="dialog-title" onClose={onClosed}>
       {props.isOpen ? (
         <>
           <h2 id="dialog-title" ref={heading} tabIndex={-1}>
