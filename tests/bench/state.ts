@@ -1,5 +1,4 @@
 import { spawnSync } from 'node:child_process';
-import { createHash, randomFillSync } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +15,7 @@ import type { StateFigures } from './state-plot.ts';
  *
  *   node tests/bench/state.ts [keys ...] [--plot file.svg]
  *
- * Filling and measuring are processes of their own. A key takes 300 bytes of the folder for temporary files.
+ * Filling and measuring are processes of their own. A key takes 200 bytes of the folder for temporary files.
  */
 const CHANGED_KEYS = 700;
 const BLOCKS = 100;
@@ -32,22 +31,39 @@ const { values, positionals } = parseArgs({
   options: { run: { type: 'string' }, data: { type: 'string' }, plot: { type: 'string' } },
 });
 
+/** Bytes that follow from a number and look like chance, in a tenth of the time of a hash. */
+function bytesOf(length: number, seed: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  for (let i = 0, x = seed; i < length; i++) {
+    x = Math.imul(x ^ (x >>> 15), 0x85ebca6b) + 0x9e3779b9;
+    bytes[i] = x >>> 24;
+  }
+  return bytes;
+}
+
 function keyOf(number: number): Uint8Array {
-  const key = new Uint8Array(createHash('sha256').update(`${number}`).digest());
-  new DataView(key.buffer).setUint16(0, number % BUCKETS);
+  const key = bytesOf(32, number);
+  [key[0], key[1]] = [(number % BUCKETS) >> 8, number];
   return key;
 }
-const rowOf = (number: number): StateChange => [
+const rowOf = (number: number, height: number): StateChange => [
   keyOf(number),
-  randomFillSync(new Uint8Array(number % 14 === 0 ? 200 : 32)),
+  bytesOf(number % 14 === 0 ? 200 : 32, number + height),
 ];
 
-/** The rows whose keys begin with this byte, in order of key. */
-function rowsUnder(byte: number, keys: number): StateChange[] {
-  const rows: StateChange[] = [];
-  for (let bucket = byte * 256; bucket < (byte + 1) * 256; bucket++)
-    for (let number = bucket; number < keys; number += BUCKETS) rows.push(rowOf(number));
-  return rows.toSorted(([a], [b]) => Buffer.compare(a, b));
+function compare([a]: StateChange, [b]: StateChange): number {
+  let at = 0;
+  while (at < a.length - 1 && a[at] === b[at]) at++;
+  return (a[at] ?? 0) - (b[at] ?? 0);
+}
+
+/** In order of key. */
+function* rowsOf(keys: number): Generator<StateChange> {
+  for (let bucket = 0; bucket < BUCKETS; bucket++) {
+    const rows: StateChange[] = [];
+    for (let number = bucket; number < keys; number += BUCKETS) rows.push(rowOf(number, 1));
+    yield* rows.toSorted(compare);
+  }
 }
 
 const processorMs = (): number => {
@@ -68,15 +84,12 @@ function heldMiB(): number {
 }
 const median = (list: number[]): number => list.toSorted((a, b) => a - b)[list.length >> 1] ?? Number.NaN;
 
-/** As a node that joins: the state after a block comes as rows, and goes into pages. */
+/** As a node that joins: the state after a block comes as rows, and goes into pages. The rows are not kept: nothing here reads them. */
 function fill(directory: string, keys: number): void {
   const store = openLedgerStore(directory);
-  const edge = (byte: number): Uint8Array => Uint8Array.of(byte, ...new Uint8Array(31));
-  for (let byte = 0; byte < 256; byte++)
-    store.coming.replace(edge(byte), byte < 255 ? edge(byte + 1) : undefined, rowsUnder(byte, keys));
   const begun = processorMs();
   const keeper = new StateKeeper({ store, pages: store.coming.newPages() });
-  for (const _step of keeper.storeRows(store.coming.rows(), 1));
+  for (const _step of keeper.storeRows(rowsOf(keys), 1));
   console.log(processorMs() - begun);
   writeFileSync(join(directory, 'root'), keeper.stored.root);
   const bytes = new Uint8Array(1);
@@ -107,7 +120,7 @@ async function measure(directory: string, keys: number): Promise<Omit<StateFigur
       { length: CHANGED_KEYS },
       (_, i) => ((height * CHANGED_KEYS + i) * 7919) % keys,
     );
-    const changes = numbers.map(rowOf);
+    const changes = numbers.map((number) => rowOf(number, height));
     const from = processorMs();
     const bytes = new Uint8Array(1);
     store.commit({ height, block: bytes, certificate: bytes, changes });
