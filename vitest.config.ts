@@ -43,6 +43,7 @@ const THOROUGH = [
   'tests/unit/runtime/growth.test.ts',
   'tests/unit/runtime/returning.test.ts',
   'tests/unit/client/age.test.ts',
+  'tests/unit/client/event-stretch.test.ts',
   'tests/unit/records/import-memory.test.ts',
   'tests/unit/ledger/sender-matrix.test.ts',
   'tests/unit/ledger/state-matrix.test.ts',

@@ -24,6 +24,7 @@ export { ChainReplay, REPLAY_EVENTS_MAX } from './proven/chain-replay.ts';
 export type { ReplayedEvent, ReplayReport } from './proven/chain-replay.ts';
 export { decodeEnd, encodeEnd, linesOf, NO_LINES, withLine } from './directory/acts.ts';
 export type { Act, Topic } from './directory/acts.ts';
+export type { EventRange, EventStretch } from './directory/event-stretch.ts';
 export type { LedgerLine } from './directory/events.ts';
 export type { Directory } from './directory/directory.ts';
 export { directoryRootBytes } from './directory/signed-ends.ts';

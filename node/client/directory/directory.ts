@@ -6,8 +6,10 @@ import type { Newest, NewestOptions } from '../proven/newest.ts';
 import { ClientError, proofFault } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
+import { DIRECTORY_LINES_MAX } from '../wire/directory-request.ts';
 import { fetchedOnce } from '../wire/lazy-part.ts';
 import { decodeAct, decodeBusyBlock, listKeys } from './acts.ts';
+import type { EventRange, EventStretch } from './event-stretch.ts';
 import type { LedgerLine } from './events.ts';
 import type { Act, ListEnd, Topic } from './acts.ts';
 import { NodeLists } from './stretches.ts';
@@ -74,6 +76,14 @@ export class Directory {
     const { entries } = await this.#newest([listKeys.blocks], decodeBusyBlock, options);
     const { eventsIn } = await import('./events.ts');
     return await eventsIn(this.#connection, entries, options);
+  }
+
+  /** The newest events of a range of time, and where the older ones go on. */
+  async eventsIn(range: EventRange, options: CallOptions = {}): Promise<EventStretch> {
+    const limit = range.patient === undefined ? DIRECTORY_LINES_MAX : 1;
+    const busy = await this.#newest([listKeys.blocks], decodeBusyBlock, { ...options, limit });
+    const { eventStretch } = await import('./event-stretch.ts');
+    return await eventStretch(this.#connection, busy, range, options);
   }
 
   async #newest<T extends Dated>(

@@ -1,5 +1,6 @@
+import type { Header } from '#consensus';
 import { readEmergency, readGrant, readPerson, readRequest, stateKeys } from '#consensus/ledger';
-import type { DecodedTransaction, Get } from '#consensus/ledger';
+import type { Get } from '#consensus/ledger';
 import { Chain, decodeCertified } from '../proven/chain.ts';
 import type { CertifiedBlock } from '../proven/chain.ts';
 import { saidBy } from '../proven/chain-replay.ts';
@@ -7,7 +8,10 @@ import type { ReplayedEvent } from '../proven/chain-replay.ts';
 import type { Newest, NewestOptions } from '../proven/newest.ts';
 import { mapConcurrently } from '../wire/concurrency.ts';
 import type { Connection } from '../wire/connection.ts';
+import type { CallOptions } from '../wire/deadline.ts';
 import type { BusyBlock } from './acts.ts';
+
+const NAMED = ['patient', 'person', 'grant', 'request', 'emergency'];
 
 /** An event as its transaction tells it. */
 export type LedgerLine = Omit<ReplayedEvent, 'persons'>;
@@ -23,30 +27,52 @@ export async function eventsIn(
   const wanted = blocks.filter(({ through }) => total - through < limit);
   const chain = new Chain(connection);
   const found = await mapConcurrently(wanted, async ({ height }) => await chain.block(height, options));
-  const transactions = found
-    .flatMap((block) =>
-      block.transactions.map((wire) => ({ block, decoded: decodeCertified(wire) })).toReversed(),
-    )
-    .slice(0, Math.min(limit, total));
-  const { get } = await connection.state.read(
-    transactions.flatMap(({ decoded }) => keysOf(decoded)),
-    options,
-  );
-  const entries = transactions.map(({ block, decoded }) => lineOf(block, decoded, get));
+  const entries = await linesIn(connection, found, Math.min(limit, total), options);
   return { entries, older: total - entries.length };
 }
 
-type Ids = Readonly<Record<string, unknown>>;
-const idIn = (body: Ids, name: string): Uint8Array | undefined => {
-  const id = body[name];
-  return id instanceof Uint8Array ? id : undefined;
-};
+/** The first `count` events of blocks that come newest first. */
+export async function linesIn(
+  { state }: Connection,
+  blocks: readonly CertifiedBlock[],
+  count: number,
+  options: CallOptions,
+): Promise<LedgerLine[]> {
+  // One by one: decoded, the records of a thousand transactions take 80 MB.
+  const told = blocks
+    .flatMap(({ header, transactions }) => transactions.map((wire) => ({ header, wire })).toReversed())
+    .slice(0, count)
+    .map(({ header, wire }) => toldBy(header, wire));
+  const { get } = await state.read(
+    told.flatMap(({ ids }) => keysOf(ids)),
+    options,
+  );
+  return told.map(({ line, ids }) => ({ ...line, patient: patientOf(ids, get) }));
+}
 
-/** What tells which patient a transaction is about that does not name her. */
-function keysOf({ transaction: { sender, body } }: DecodedTransaction): Uint8Array[] {
-  const ids = { ...body } as Ids;
-  const person = idIn(ids, 'person') ?? sender;
-  const [grant, request, emergency] = ['grant', 'request', 'emergency'].map((name) => idIn(ids, name));
+/** What tells which patient a transaction is about. */
+interface Ids extends Readonly<
+  Record<'patient' | 'grant' | 'request' | 'emergency', Uint8Array | undefined>
+> {
+  readonly person: Uint8Array;
+}
+
+function toldBy(
+  { height, time: timeMs }: Header,
+  wire: Uint8Array,
+): { line: Omit<LedgerLine, 'patient'>; ids: Ids } {
+  const { transaction, hash } = decodeCertified(wire);
+  const { kind, sender, body } = transaction;
+  const [patient, person = sender, grant, request, emergency] = NAMED.map((name) => {
+    const id = ({ ...body } as Readonly<Record<string, unknown>>)[name];
+    return id instanceof Uint8Array ? id : undefined;
+  });
+  const line = { kind, height, timeMs, transaction: hash, sender, ...saidBy(transaction) };
+  return { line, ids: { patient, person, grant, request, emergency } };
+}
+
+function keysOf({ patient, person, grant, request, emergency }: Ids): Uint8Array[] {
+  if (patient !== undefined) return [];
   return [
     stateKeys.person(person),
     ...(grant === undefined ? [] : [stateKeys.grant(grant)]),
@@ -55,29 +81,12 @@ function keysOf({ transaction: { sender, body } }: DecodedTransaction): Uint8Arr
   ];
 }
 
-function patientIn({ transaction: { sender, body } }: DecodedTransaction, get: Get): Uint8Array | null {
-  const ids = { ...body } as Ids;
-  const named = idIn(ids, 'patient');
-  if (named !== undefined) return named;
-  const [grant, request, emergency] = ['grant', 'request', 'emergency'].map((name) => idIn(ids, name));
+function patientOf({ patient, person, grant, request, emergency }: Ids, get: Get): Uint8Array | null {
+  if (patient !== undefined) return patient;
   const about =
     (grant && readGrant(get, grant)) ??
     (request && readRequest(get, request)) ??
     (emergency && readEmergency(get, emergency));
   if (about !== undefined) return about.patient;
-  const person = readPerson(get, idIn(ids, 'person') ?? sender);
-  return person?.role === 'patient' ? person.id : null;
-}
-
-function lineOf({ header }: CertifiedBlock, decoded: DecodedTransaction, get: Get): LedgerLine {
-  const { transaction, hash, wire } = decoded;
-  return {
-    kind: transaction.kind,
-    height: header.height,
-    timeMs: header.time,
-    transaction: hash,
-    sender: transaction.sender,
-    patient: patientIn(decoded, get),
-    ...saidBy(wire),
-  };
+  return readPerson(get, person)?.role === 'patient' ? person : null;
 }

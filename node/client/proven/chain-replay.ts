@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import { applyTransactions, genesisState, validatorsAt } from '#consensus/ledger';
-import type { Bodies, LedgerEvent, LedgerState, TransactionKind } from '#consensus/ledger';
+import type { Bodies, LedgerEvent, LedgerState, Transaction, TransactionKind } from '#consensus/ledger';
 import { decodeCertified } from './chain.ts';
 import type { CertifiedBlock } from './chain.ts';
 import { ClientError } from '../wire/client-error.ts';
@@ -111,7 +111,7 @@ export class ChainReplay {
       throw new ClientError('input-invalid', { what: 'a longer chain than a replay keeps', height });
     for (const [i, wire] of block.transactions.entries()) {
       const event = applied.events[i];
-      if (event !== undefined) this.#events.push({ ...event, ...saidBy(wire) });
+      if (event !== undefined) this.#events.push({ ...event, ...saidBy(decodeCertified(wire).transaction) });
     }
     this.#state = applied.state;
     this.#newest = block;
@@ -146,8 +146,7 @@ export class ChainReplay {
 type Said = Pick<ReplayedEvent, 'subject' | 'grant' | 'emergency' | 'records' | 'code'>;
 
 /** What of a body an audit names; every member of every kind that is an id, a code or a number. */
-export function saidBy(wire: Uint8Array): Said {
-  const { kind, body } = decodeCertified(wire).transaction;
+export function saidBy({ kind, body }: Transaction): Said {
   const said = body as Partial<Bodies[TransactionKind]> & Readonly<Record<string, unknown>>;
   const idOf = (...names: string[]): Uint8Array | null => {
     const found = names.map((name) => said[name]).find((value) => value instanceof Uint8Array);

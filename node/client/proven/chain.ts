@@ -18,6 +18,7 @@ import { checkAborted } from '../wire/deadline.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { fetchedOnce } from '../wire/lazy-part.ts';
 import type { Directory } from '../directory/directory.ts';
+import type { EventRange, EventStretch } from '../directory/event-stretch.ts';
 import type { LedgerLine } from '../directory/events.ts';
 import type { Newest, NewestOptions } from './newest.ts';
 
@@ -54,6 +55,11 @@ export class Chain {
   /** The newest events of the ledger, see `Directory.events`. */
   async events(options: NewestOptions = {}): Promise<Newest<LedgerLine>> {
     return await (await this.#directory()).events(options);
+  }
+
+  /** Events of any time, a stretch at a time, see `Directory.eventsIn`. */
+  async eventsIn(range: EventRange, options: CallOptions = {}): Promise<EventStretch> {
+    return await (await this.#directory()).eventsIn(range, options);
   }
 
   /**

@@ -150,10 +150,7 @@ describe("an auditor's calls", () => {
     expect(all.found).toBe(all.total);
     expect(all.lines).toHaveLength(all.total);
     expect(all.height).toBe(clinic.network.height);
-    // Out of their own blocks as out of the whole ledger, executed anew.
-    const replayed = await page({ fromMs: 0 });
-    expect(all.lines).toEqual(replayed.lines);
-    expect(all.total).toBe(replayed.total);
+    expect(await page({ fromMs: 0 })).toEqual(all);
     const input = { filter: EVERYTHING, shown: 3 };
     const newest = await auditorCalls['auditor.events'](auditor, input);
     expect(newest).toMatchObject({ lines: all.lines.slice(0, 3), found: all.found });
@@ -163,6 +160,10 @@ describe("an auditor's calls", () => {
     const hers = await page({ concerning: maria.slice(0, 12) });
     expect(hers.found).toBeGreaterThan(0);
     expect(hers.found).toBeLessThan(all.total);
+    const { lines, isWithoutRecords } = await page({ concerning: maria });
+    expect(isWithoutRecords).toBe(true);
+    expect(lines).toEqual(hers.lines.filter(({ kind }) => kind !== 'record.anchor'));
+    expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(hers.found - lines.length);
     expect((await page({ concerning: 'QUÍST dora' })).found).toBe(3);
     expect((await page({ institution: 'institution 3' })).found).toBe(0);
     expect((await page({ fromMs: clinic.network.timeMs + 1 })).found).toBe(0);

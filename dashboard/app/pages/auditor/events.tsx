@@ -1,27 +1,37 @@
 import { useState } from 'preact/hooks';
-import { Empty, Link, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
+import { Button, Empty, Link, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
 import type { Column } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { numberText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { kindText } from '../parts/kinds.ts';
 import { More, STEP } from '../parts/more.tsx';
 import { Ready } from '../parts/ready.tsx';
-import { emptyForm, filterOf, formOf } from './filter.ts';
+import { filterOf, formOf } from './filter.ts';
 import type { FilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
+import { HowMany } from './how-many.tsx';
 import { Who } from '../administrator/who.tsx';
 import { query } from '../../router/location.ts';
 
 type EventPage = OutputOf<'auditor.events'>;
+type Older = EventPage['next'];
 type Line = EventPage['lines'][number];
 
-/** What happened on this ledger, newest first; what fits a filter is found by executing it anew in this browser. */
+/** What happened on this ledger, newest first; what fits a filter is looked for a stretch at a time. */
 export function Page() {
   const [form, setForm] = useState(() => formOf(query.value));
   const [shown, setShown] = useState(STEP);
-  const events = useCall('auditor.events', { filter: filterOf(form), shown });
+  const [older, setOlder] = useState<Older>(null);
+  const events = useCall('auditor.events', {
+    filter: filterOf(form),
+    shown,
+    ...(older && { before: older.before }),
+  });
+  const goTo = (next: Older): void => {
+    setOlder(next);
+    setShown(STEP);
+  };
   return (
     <Frame
       isWide
@@ -37,17 +47,29 @@ export function Page() {
         form={form}
         onChange={(next) => {
           setForm(next);
-          setShown(STEP);
+          goTo(null);
         }}
       />
-      <Ready state={events} what={t(form === emptyForm ? 'administrator.reading' : 'auditor.replaying')}>
+      <Ready state={events} what={t('administrator.reading')}>
         {(page) => (
           <>
-            <p role="status">
-              {t('auditor.events.found', { count: page.found, total: numberText(page.total) })}
-            </p>
-            <Found page={page} form={form} />
+            <HowMany page={page} older={older} />
+            <Found page={page} form={form} isWhole={older === null && page.next === null} />
             <More older={page.found - page.lines.length} onMore={() => setShown(shown + STEP)} />
+            {older === null && page.next === null ? null : (
+              <div class="actions">
+                {page.next === null ? null : (
+                  <Button kind="secondary" onClick={() => goTo(page.next)}>
+                    {t('auditor.events.older')}
+                  </Button>
+                )}
+                {older === null ? null : (
+                  <Button kind="secondary" onClick={() => goTo(null)}>
+                    {t('auditor.events.newest')}
+                  </Button>
+                )}
+              </div>
+            )}
             <ProofLine height={page.height} signers={page.signersMin} total={page.validators} />
           </>
         )}
@@ -56,8 +78,9 @@ export function Page() {
   );
 }
 
-function Found({ page, form }: { page: EventPage; form: FilterForm }) {
+function Found({ page, form, isWhole }: { page: EventPage; form: FilterForm; isWhole: boolean }) {
   if (page.lines.length === 0) {
+    if (!isWhole) return null;
     return (
       <Empty title={t('auditor.events.empty')}>
         <p>{t('auditor.events.empty.text')}</p>

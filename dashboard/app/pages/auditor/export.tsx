@@ -8,6 +8,7 @@ import { Ready } from '../parts/ready.tsx';
 import { emptyForm, filterOf } from './filter.ts';
 import type { FilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
+import { HowMany } from './how-many.tsx';
 
 type Made = OutputOf<'auditor.export'>;
 type Wanted = InputOf<'auditor.export'>;
@@ -32,10 +33,8 @@ export function Page() {
     <Frame isWide title={t('auditor.export.title')} lead={t('auditor.export.lead')}>
       <Panel title={t('auditor.export.events')}>
         <FilterFields form={form} onChange={setForm} />
-        <Ready state={events} what={t('auditor.replaying')}>
-          {(page) => (
-            <p role="status">{t('auditor.events.found', { count: page.found, total: page.total })}</p>
-          )}
+        <Ready state={events} what={t('administrator.reading')}>
+          {(page) => <HowMany page={page} older={null} />}
         </Ready>
         <div class="actions">
           <DownloadButton isBusy={make.isRunning} file={() => file({ format: 'csv', filter })}>

@@ -1,12 +1,8 @@
 import { fromHex, toHex } from '#crypto';
-import { readPerson } from '#consensus/ledger';
-import type { LedgerLine, ReplayedEvent } from '#node/client';
-import type { CallOptions, PhrClient } from '#node/client';
-import { everyInstitution, institutionsOf } from '../institutions.ts';
-import { namesOf, whoAre } from '../directory.ts';
+import type { CallOptions, EventRange, EventStretch, LedgerLine, PhrClient } from '#node/client';
+import { whoAre } from '../directory.ts';
 import type { Who } from '../directory.ts';
 import { proofAt } from '../record/proof.ts';
-import { replayOf } from './replay.ts';
 import { isNamed } from '../../words/name-match.ts';
 
 /** Kinds that belong together, in the order of the filter. */
@@ -47,8 +43,12 @@ export interface EventLine {
 
 export interface EventPage {
   lines: EventLine[];
-  /** That fit the filter. */
+  /** That fit the filter, of those that were looked through. */
   found: number;
+  /** Where to look on, and back to when that was done; null when nothing older can fit. */
+  next: EventStretch['next'];
+  /** A patient's own list was followed, which does not have the records that were added. */
+  isWithoutRecords: boolean;
   /** Of the whole ledger. */
   total: number;
   height: number;
@@ -62,80 +62,92 @@ const groupOf = (kind: string): EventGroup =>
 const isOpen = ({ groups, concerning, institution, fromMs, toMs }: EventFilter): boolean =>
   groups.length === 0 && `${concerning.trim()}${institution}` === '' && fromMs === null && toMs === null;
 
-/**
- * Newest first. Events that fit a filter are looked for in the whole ledger, which is executed anew for it; the newest of all
- * come out of their own blocks.
- */
+/** Newest first. Events that fit a filter are looked for in one stretch of the ledger, which ends below the height `before`. */
 export async function eventPage(
   client: PhrClient,
   options: CallOptions,
-  { filter, shown }: { filter: EventFilter; shown: number },
+  { filter, shown, before }: { filter: EventFilter; shown: number; before?: number },
 ): Promise<EventPage> {
-  if (isOpen(filter)) return await newestPage(client, shown, options);
-  const { all, report } = await filtered(client, filter, options);
-  const lines = await linesOf(client, all.toReversed().slice(0, shown), options);
-  return {
-    lines,
-    found: all.length,
-    total: report.transactions,
-    height: report.height,
-    signersMin: report.signersMin,
-    validators: institutionsOf(client).length,
-  };
+  const { height } = await client.head(options);
+  const { signers: signersMin, total: validators } = await proofAt(client, height, options);
+  const proof = { height, signersMin, validators };
+  if (isOpen(filter)) {
+    const { entries, older } = await client.chain.events({ ...options, limit: shown });
+    const [lines, total] = [await linesOf(client, entries, options), entries.length + older];
+    return { lines, found: total, total, next: null, isWithoutRecords: false, ...proof };
+  }
+  const range = { ...(await rangeOf(client, filter, options)), ...(before === undefined ? {} : { before }) };
+  const { lines, next, total } = await stretchOf(client, range, height, options);
+  const fitting = lines.filter(fitsOf(filter, range));
+  const isWithoutRecords = range.patient !== undefined;
+  return { lines: fitting.slice(0, shown), found: fitting.length, total, next, isWithoutRecords, ...proof };
 }
 
-async function newestPage(client: PhrClient, limit: number, options: CallOptions): Promise<EventPage> {
-  const { entries, older } = await client.chain.events({ ...options, limit });
-  const total = entries.length + older;
-  const { height } = await client.head(options);
-  const { signers, total: validators } = await proofAt(client, height, options);
-  const lines = await linesOf(client, entries, options);
-  return { lines, found: total, total, height, signersMin: signers, validators };
+type Stretch = Omit<EventStretch, 'entries'> & { lines: EventLine[] };
+/** Each letter that is typed into a filter asks for the same again. */
+const lastStretches = new WeakMap<PhrClient, { key: string; stretch: Stretch }>();
+
+async function stretchOf(
+  client: PhrClient,
+  range: EventRange,
+  height: number,
+  options: CallOptions,
+): Promise<Stretch> {
+  const key = JSON.stringify([range, range.before ?? height]);
+  const last = lastStretches.get(client);
+  if (last?.key === key) return last.stretch;
+  const { entries, ...rest } = await client.chain.eventsIn(range, options);
+  const stretch = { ...rest, lines: await linesOf(client, entries, options) };
+  lastStretches.set(client, { key, stretch });
+  return stretch;
 }
 
 /** Every event that fits, in order of the ledger. */
-export async function filtered(client: PhrClient, filter: EventFilter, options: CallOptions) {
-  const { replay, report } = await replayOf(client, options);
-  const wanted = filter.concerning.trim().toLowerCase();
-  const ids = /^[0-9a-f]{4,64}$/.test(wanted)
-    ? undefined
-    : await idsNamed(client, replay.events, wanted, options);
-  const home = everyInstitution(client).find(({ name }) => name === filter.institution)?.id;
-  const homeOf = (event: ReplayedEvent): string => {
-    const sender = readPerson((key) => replay.state.get(key), event.sender);
-    return sender === undefined ? '' : toHex(sender.home);
-  };
-  const fits = (event: ReplayedEvent): boolean =>
-    (filter.groups.length === 0 || filter.groups.includes(groupOf(event.kind))) &&
-    event.timeMs >= (filter.fromMs ?? 0) &&
-    event.timeMs < (filter.toMs ?? Number.POSITIVE_INFINITY) &&
-    (home === undefined || homeOf(event) === toHex(home)) &&
-    (wanted === '' ||
-      concernedIn(event).some((id) => (ids === undefined ? id.startsWith(wanted) : ids.has(id))));
-  return { all: replay.events.filter(fits), report, replay };
-}
-
-function concernedIn(event: ReplayedEvent): string[] {
-  const { transaction, persons, subject, grant, emergency } = event;
-  return [
-    transaction,
-    ...persons,
-    ...[subject, grant, emergency].flatMap((id) => (id === null ? [] : [id])),
-  ].map(toHex);
-}
-
-async function idsNamed(
+export async function allFitting(
   client: PhrClient,
-  events: readonly ReplayedEvent[],
-  wanted: string,
+  filter: EventFilter,
   options: CallOptions,
-): Promise<Set<string>> {
-  if (wanted === '') return new Set();
-  const registered = events
-    .filter(({ kind }) => kind === 'person.register')
-    .map(({ sender }) => toHex(sender));
-  const names = await namesOf(client, registered, options);
-  return new Set([...names].flatMap(([id, name]) => (name !== '' && isNamed(name, wanted) ? [id] : [])));
+): Promise<{ lines: EventLine[]; height: number }> {
+  const { height } = await client.head(options);
+  const range = await rangeOf(client, filter, options);
+  const lines: EventLine[] = [];
+  for (let before: number | undefined = height + 1; before !== undefined;) {
+    const stretch = await stretchOf(client, { ...range, before }, height, options);
+    lines.push(...stretch.lines.filter(fitsOf(filter, range)));
+    before = stretch.next?.before;
+    options.onProgress?.({ what: 'read', done: height - (before ?? 0), total: height });
+  }
+  return { lines: lines.toReversed(), height };
+}
+
+/** A patient's audit leads to all that concerns her, however long ago, but for the records that were added. */
+async function rangeOf(client: PhrClient, filter: EventFilter, options: CallOptions): Promise<EventRange> {
+  const { groups, fromMs, toMs } = filter;
+  const times = { ...(fromMs === null ? {} : { fromMs }), ...(toMs === null ? {} : { toMs }) };
+  const id = wantedIn(filter);
+  if (!/^[0-9a-f]{64}$/.test(id) || groups.includes('records')) return times;
+  const who = await whoAre(client, [id], options);
+  return who(id).role === 'patient' ? { ...times, patient: fromHex(id) } : times;
+}
+
+const wantedIn = ({ concerning }: EventFilter): string => concerning.trim().toLowerCase();
+
+function fitsOf(filter: EventFilter, range: EventRange): (line: EventLine) => boolean {
+  const { groups, institution } = filter;
+  const wanted = wantedIn(filter);
+  const isNumber = /^[0-9a-f]{4,64}$/.test(wanted);
+  const concerns = ({ transaction, grant, emergency, sender, patient, subject }: EventLine): boolean => {
+    const people = [sender, patient, subject].filter((who) => who !== null);
+    if (!isNumber) return people.some(({ name }) => name !== '' && isNamed(name, wanted));
+    return [transaction, grant, emergency, ...people.map(({ id }) => id)].some((id) =>
+      id?.startsWith(wanted),
+    );
+  };
+  return (line) =>
+    (groups.length === 0 || groups.includes(groupOf(line.kind))) &&
+    (range.patient === undefined || line.kind !== 'record.anchor') &&
+    (institution === '' || line.sender.home === institution) &&
+    (wanted === '' || concerns(line));
 }
 
 export async function linesOf(
@@ -164,9 +176,3 @@ export async function linesOf(
     code,
   }));
 }
-
-/** Patients of some events, each once, in order of appearance. */
-export const patientsOf = (events: readonly ReplayedEvent[]): Uint8Array[] =>
-  [...new Set(events.flatMap(({ patient }) => (patient === null ? [] : [toHex(patient)])))].map((id) =>
-    fromHex(id),
-  );

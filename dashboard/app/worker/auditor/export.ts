@@ -3,8 +3,8 @@ import { ClientError } from '#node/client';
 import type { CallOptions, PhrClient } from '#node/client';
 import { auditEventsOf, encodeResource } from '#node/records';
 import { idOf } from '../directory.ts';
-import { replayOf } from './replay.ts';
-import { filtered, linesOf, patientsOf } from './events.ts';
+import { everyInstitution } from '../institutions.ts';
+import { allFitting } from './events.ts';
 import type { EventFilter, EventLine } from './events.ts';
 
 /** A file for the auditor to keep. */
@@ -50,11 +50,9 @@ async function exportCsv(
   filter: EventFilter,
   options: CallOptions,
 ): Promise<ExportedFile> {
-  const { all, report } = await filtered(client, filter, options);
-  const lines = await linesOf(client, all, options);
+  const { lines, height } = await allFitting(client, filter, options);
   const rows = lines.map((line) => Object.values(COLUMNS).map((cellOf) => cellOf(line) ?? ''));
   const text = [Object.keys(COLUMNS), ...rows].map((cells) => `${cells.join(',')}\r\n`).join('');
-  const { height } = report;
   return {
     name: `phr-events-${height}.csv`,
     mediaType: 'text/csv',
@@ -70,26 +68,25 @@ async function exportFhir(
   filter: EventFilter,
   options: CallOptions,
 ): Promise<ExportedFile> {
-  const { all, report } = await filtered(client, filter, options);
-  const wanted = new Set(all.map(({ transaction }) => toHex(transaction)));
+  const { lines, height } = await allFitting(client, filter, options);
+  const wanted = new Set(lines.map(({ transaction }) => transaction));
   const chainId = toHex(client.chainId);
   const parts: Uint8Array[] = [];
-  for (const patient of patientsOf(all)) {
-    const { lines } = await client.audit.whoHasSeen(patient, options);
-    for (const line of lines) {
+  for (const patient of new Set(lines.flatMap((line) => line.patient?.id ?? []))) {
+    for await (const line of client.audit.eachLine(idOf(patient), options)) {
       if (!wanted.has(toHex(line.transaction))) continue;
-      for (const event of auditEventsOf(line, { patient: toHex(patient), chainId }))
+      for (const event of auditEventsOf(line, { patient, chainId }))
         parts.push(encodeResource(event), utf8('\n'));
     }
   }
-  const name = `phr-audit-events-${report.height}.ndjson`;
+  const name = `phr-audit-events-${height}.ndjson`;
   const bytes = new Uint8Array(await new Blob(parts as BlobPart[]).arrayBuffer());
   return {
     name,
     mediaType: 'application/fhir+ndjson',
     bytes,
     count: parts.length / 2,
-    height: report.height,
+    height,
   };
 }
 
@@ -109,8 +106,9 @@ async function exportProof(
 /** By the whole number, or by as much of it as the events show. @throws ClientError `not-found` unless it is one patient's */
 async function patientOf(client: PhrClient, text: string, options: CallOptions): Promise<Uint8Array> {
   if (!/^[0-9a-f]{8,63}$/.test(text)) return idOf(text);
-  const { replay } = await replayOf(client, options);
-  const [only, other] = patientsOf(replay.events).filter((id) => toHex(id).startsWith(text));
+  const homes = everyInstitution(client).map(({ id }) => id);
+  const { entries } = await client.people.listed(homes, ['patient'], options);
+  const [only, other] = entries.map(({ person }) => person.id).filter((id) => toHex(id).startsWith(text));
   if (only === undefined || other !== undefined) throw new ClientError('not-found', { what: 'patient' });
   return only;
 }

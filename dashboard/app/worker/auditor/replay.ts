@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
 import { validatorsOf } from '#consensus/ledger';
 import { ChainReplay } from '#node/client';
-import type { CallOptions, PhrClient, ReplayReport } from '#node/client';
+import type { CallOptions, PhrClient } from '#node/client';
 
 /** What a verified chain says of itself, for the page. */
 export interface ChainReport {
@@ -36,30 +36,11 @@ export interface NodeReport {
   isSelf: boolean;
 }
 
-const replays = new WeakMap<PhrClient, ChainReplay>();
-
-/** The replay of this client, brought to the newest block. @throws ClientError `proof-invalid` */
-export async function replayOf(
-  client: PhrClient,
-  options: CallOptions,
-): Promise<{ replay: ChainReplay; report: ReplayReport }> {
-  const replay = replays.get(client) ?? new ChainReplay(client);
-  replays.set(client, replay);
-  try {
-    return { replay, report: await replay.catchUp(options) };
-  } catch (error) {
-    // What did not follow the rules is looked at from the beginning the next time.
-    if (options.signal?.aborted !== true) replays.delete(client);
-    throw error;
-  }
-}
-
 /** Executes the ledger anew and says what came out, and what each institution signed. */
 export async function verifyChain(client: PhrClient, options: CallOptions): Promise<ChainReport> {
   const begun = performance.now();
-  // From the genesis, whatever was checked before: that is what somebody asks for who presses this button.
-  replays.delete(client);
-  const [{ report }, status] = await Promise.all([replayOf(client, options), client.status(options)]);
+  const replay = new ChainReplay(client);
+  const [report, status] = await Promise.all([replay.catchUp(options), client.status(options)]);
   const validators = validatorsOf(client.genesis);
   const nodes = validators.map(({ id }, index): NodeReport => {
     const text = toHex(id);
