@@ -2,39 +2,14 @@ import { basename, resolve } from 'node:path';
 import { existsSync } from 'node:fs';
 import { AUDIT_FORMATS, countAudit, openSource, renderAudit } from './audit-render.ts';
 import type { AuditFile, CountedAudit } from './audit-render.ts';
-import { EXIT, numberOption, requiredOption, textOption, UsageError } from './command.ts';
+import { EXIT, numberOption, textOption, UsageError } from './command.ts';
 import type { CommandArgs, ExitCode } from './command.ts';
-import { requireFree, writeWhole } from './export-run.ts';
-import { connectPerson } from './person-client.ts';
-import { progressLine, showing } from './progress-line.ts';
+import { writeWhole } from './export-run.ts';
+import { showing } from './progress-line.ts';
 import type { LongWork } from './progress-line.ts';
-import { idOption } from './selection.ts';
 
 const HEIGHT_OPTION = { min: 0, max: 999_999_999 };
 const NEWLINE = 0x0a;
-
-/** Writes the audit of a patient as a file that proves itself. */
-export async function saveAudit(args: CommandArgs): Promise<ExitCode> {
-  const { values, io } = args;
-  const out = resolve(io.cwd, requiredOption(values, 'out'));
-  const named = idOption(values, 'patient');
-  requireFree(out);
-  const client = await connectPerson(args);
-  let [lines, bytes] = [0, 0];
-  await writeOrSay(out, args, async (write, { show }) => {
-    const onProgress = ({ done, total }: { done: number; total: number }): void => {
-      lines = done;
-      show?.(() => progressLine(bytes, (bytes * total) / Math.max(1, done), `${done} of ${total} lines`));
-    };
-    const options = { signal: io.signal, onProgress };
-    for await (const piece of client.audit.exportPieces(named ?? client.keys.id, options)) {
-      write(piece);
-      bytes += piece.length;
-    }
-  });
-  io.out(`${lines} lines, none left out\n`);
-  return EXIT.ok;
-}
 
 /** Writes the lines of an audit, once all of it is verified. */
 export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<ExitCode> {
@@ -48,9 +23,16 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
     for await (const piece of pieces({ signal: io.signal })) io.out(new TextDecoder().decode(piece));
     return EXIT.ok;
   }
-  await writeOrSay(resolve(io.cwd, out), args, async (write, work) => {
-    for await (const piece of pieces(work)) write(piece);
-  });
+  try {
+    await showing(io, false, (work) =>
+      writeWhole(resolve(io.cwd, out), async (write) => {
+        for await (const piece of pieces(work)) write(piece);
+      }),
+    );
+  } catch (error) {
+    if (!(error instanceof UsageError)) io.err('Nothing was written; give the same command again.\n');
+    throw error;
+  }
   io.out(wholeText(audit));
   return EXIT.ok;
 }
@@ -89,19 +71,6 @@ async function rendering(file: AuditFile, { values, io }: CommandArgs) {
   const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
   const audit = await showing(io, false, (work) => countAudit(file, range, work));
   return { audit, pieces: (work: LongWork) => renderAudit(file, audit, format, work) };
-}
-
-async function writeOrSay(
-  out: string,
-  { io }: CommandArgs,
-  run: (write: (bytes: Uint8Array) => void, work: LongWork) => Promise<void>,
-): Promise<void> {
-  try {
-    await showing(io, false, (work) => writeWhole(out, (write) => run(write, work)));
-  } catch (error) {
-    if (!(error instanceof UsageError)) io.err('Nothing was written; give the same command again.\n');
-    throw error;
-  }
 }
 
 const wholeText = ({ count, total, from, to }: CountedAudit): string =>

@@ -11,9 +11,10 @@ import {
   verifyReceipt,
   verifyTwoCertificates,
 } from '#node/client';
-import { compareAudit, exportAudit, saveAudit } from './audit-export.ts';
+import { compareAudit, exportAudit } from './audit-export.ts';
 import { countAudit, openSource } from './audit-render.ts';
 import type { AuditFile } from './audit-render.ts';
+import { saveAudit } from './audit-save.ts';
 import { EXIT, flagOption, requiredOption, UsageError } from './command.ts';
 import type { Command, CommandArgs, ExitCode } from './command.ts';
 import { readGenesisFile } from './genesis-file.ts';
@@ -37,6 +38,7 @@ export   verifies an audit file and writes its lines. A range of blocks is whole
 compare  says whether an exported file is what an audit proves for this format and range, with nothing changed, added or
          left out. Exit code 1 when it is not.
 save     fetches the audit of a patient, by default your own, into a file. You sign in as for "phr export".
+         Broken off, it goes on within a day where it was.
 
   --genesis <file>   the network's genesis, from a source that you trust
   --json             what is proven as JSON, one line for each file

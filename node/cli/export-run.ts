@@ -1,4 +1,13 @@
-import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  ftruncateSync,
+  openSync,
+  renameSync,
+  rmSync,
+  writeSync,
+} from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { equalBytes, toHex } from '#crypto';
 import { readGrant, stateKeys } from '#consensus/ledger';
@@ -169,16 +178,25 @@ export function requireFree(path: string): void {
   if (!existsSync(dirname(path))) throw new UsageError(`there is no folder ${dirname(path)}`);
 }
 
-/** A file that is there whole or not at all, for its owner alone. @throws UsageError when there is one already */
+/** Where a file is until it is whole. */
+export const partOf = (file: string): string => `${file}.part`;
+
+/**
+ * A file that is there whole or not at all, for its owner alone.
+ * @param keptBytes so much of an earlier part stays, and the part outlives a failure
+ * @throws UsageError when there is one already
+ */
 export async function writeWhole<T>(
   file: string,
   work: (write: ExportRun['write']) => Promise<T>,
+  keptBytes?: number,
 ): Promise<T> {
   requireFree(file);
-  const part = `${file}.part`;
-  const handle = openSync(part, 'w', 0o600);
-  let end = 0;
+  const part = partOf(file);
+  let end = keptBytes ?? 0;
+  const handle = openSync(part, end === 0 ? 'w' : 'r+', 0o600);
   try {
+    ftruncateSync(handle, end);
     const result = await work((bytes, position = end) => {
       for (let at = 0; at < bytes.length;)
         at += writeSync(handle, bytes, at, bytes.length - at, position + at);
@@ -188,7 +206,7 @@ export async function writeWhole<T>(
     renameSync(part, file);
     return result;
   } catch (error) {
-    rmSync(part, { force: true });
+    if (keptBytes === undefined || end === 0) rmSync(part, { force: true });
     throw error;
   } finally {
     closeSync(handle);

@@ -7,7 +7,7 @@ export { Account, ACCOUNT_NAME_LENGTH_MAX, unlockAccount } from './account/accou
 export type { AccountNode, Unlock, WrapLine } from './account/account.ts';
 export { Audit, recordedBy } from './audit/audit.ts';
 export type { AuditList, PlacedLine } from './audit/audit.ts';
-export { AUDIT_FILE_BYTES_MAX, auditStretches, verifyAudit } from './audit/audit-file.ts';
+export { AUDIT_FILE_BYTES_MAX, auditBegun, auditStretches, verifyAudit } from './audit/audit-file.ts';
 export type { AuditFacts, AuditStretch, VerifiedAudit } from './audit/audit-file.ts';
 export type { ByteSource } from './audit/audit-layout.ts';
 export { auditCsv, auditNdjson, auditRange, auditTable, heightsIn, linesIn } from './audit/audit-lines.ts';

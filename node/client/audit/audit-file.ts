@@ -127,6 +127,36 @@ export function* auditStretches(
   return { patient, ...facts, grantsHeight };
 }
 
+/** How far a file has come whose writing was broken off. */
+export interface AuditBegun {
+  readonly patient: Uint8Array;
+  /** Its first so many bytes hold, with so many lines of the `total` that it is to have. */
+  readonly bytes: number;
+  readonly lines: number;
+  readonly total: number;
+  /** Of the block up to which it is complete. */
+  readonly timeMs: number;
+  /** Changes of the members that it names. */
+  readonly changes: number;
+}
+
+/** Verifies the beginning of an audit file as far as it holds; undefined when that is no line. */
+export function auditBegun(backend: Backend, genesis: Genesis, source: ByteSource): AuditBegun | undefined {
+  let begun: AuditBegun | undefined;
+  try {
+    const { patient, changes, grants, segments } = shaped(() => readOpening(source));
+    const file: Reading = { patient, history: historyOf(backend, genesis, changes), bytes: 0 };
+    for (const _stretch of checkedGrants(file, grants));
+    for (const { first, lines, total, timeMs } of checkedLines(file, segments)) {
+      const bytes = segments.reader.at;
+      begun = { patient, bytes, lines: first + lines.length, total, timeMs, changes: changes.length };
+    }
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+  }
+  return begun;
+}
+
 interface Reading {
   readonly patient: Uint8Array;
   readonly history: ValidatorHistory;
@@ -205,7 +235,10 @@ function segmentFrom(value: unknown): AuditSegment {
 function* checkedLines(
   file: Reading,
   segments: Items,
-): Generator<AuditStretch, Pick<AuditFacts, 'total' | 'height' | 'timeMs'>> {
+): Generator<
+  AuditStretch & Pick<AuditFacts, 'total' | 'timeMs'>,
+  Pick<AuditFacts, 'total' | 'height' | 'timeMs'>
+> {
   const { patient, history } = file;
   let [total, expected, height, timeMs] = [0, 0, 0, 0];
   for (const segment of itemsOf(file, segments, segmentFrom)) {
@@ -224,7 +257,7 @@ function* checkedLines(
       return line;
     });
     total += count;
-    yield { first, lines, grants: [], bytes: file.bytes };
+    yield { first, lines, grants: [], bytes: file.bytes, total: expected, timeMs };
   }
   if (total !== expected) throw new ClientError('proof-invalid', { what: 'number of lines', expected });
   return { total, height, timeMs };

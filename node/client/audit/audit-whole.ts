@@ -3,7 +3,7 @@ import type { Get } from '#consensus/ledger';
 import { concatBytes, toHex } from '#crypto';
 import type { PlacedLine } from './audit.ts';
 import { encodeAuditOpening, encodeSegment } from './audit-file.ts';
-import type { AuditSegment } from './audit-file.ts';
+import type { AuditBegun, AuditSegment } from './audit-file.ts';
 import { collectGrants } from './audit-grants.ts';
 import { SEGMENT_LINES, segmentKeys } from './audit-segment.ts';
 import { ClientError } from '../wire/client-error.ts';
@@ -15,11 +15,11 @@ import type { CallOptions } from '../wire/deadline.ts';
 export async function* auditPieces(
   connection: Connection,
   patient: Uint8Array,
-  options: CallOptions,
+  { begun, ...options }: CallOptions & { readonly begun?: AuditBegun | undefined },
 ): AsyncGenerator<Uint8Array> {
   const { chainId, state } = connection;
-  let named = 0;
-  for await (const { segment, total } of stretchesOf(connection, patient, options)) {
+  let named = begun?.changes;
+  for await (const { segment, total } of stretchesOf(connection, patient, options, begun)) {
     if (segment.first === 0) {
       const grants = await collectGrants(connection, patient, options);
       const segments = 1 + Math.ceil((total - segment.count) / SEGMENT_LINES);
@@ -50,10 +50,12 @@ export async function* stretchesOf(
   { state }: Connection,
   patient: Uint8Array,
   options: CallOptions,
+  begun?: Pick<AuditBegun, 'lines' | 'total'>,
 ): AsyncGenerator<{ lines: PlacedLine[]; segment: AuditSegment; total: number; height: number }> {
   const counted = await state.read([stateKeys.auditCount(patient)], options);
-  let total = readAuditCount(counted.get, patient);
-  let [first, height] = [0, 0];
+  let total = begun?.total ?? readAuditCount(counted.get, patient);
+  let [first, height] = [begun?.lines ?? 0, 0];
+  if (begun !== undefined && first === total) return;
   do {
     checkAborted(options);
     const count = Math.min(SEGMENT_LINES, total - first);

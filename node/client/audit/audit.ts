@@ -7,6 +7,7 @@ import type { NodeRefusal } from '../wire/api.ts';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
+import type { AuditBegun } from './audit-file.ts';
 
 /** Fetched by who wants all of a list: the patient's first page has no use for it. */
 const whole = () => import('./audit-whole.ts');
@@ -94,10 +95,13 @@ export class Audit {
   }
 
   /**
-   * That file piece by piece, with one proof of lines in memory at a time.
+   * That file piece by piece, with one proof of lines in memory at a time; with `begun` what is to follow that part of it.
    * @throws ClientError `contended` when the members changed on the way: the file names them first, so it is to be begun anew
    */
-  async *exportPieces(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<Uint8Array> {
+  async *exportPieces(
+    patient: Uint8Array,
+    options: CallOptions & { readonly begun?: AuditBegun | undefined } = {},
+  ): AsyncGenerator<Uint8Array> {
     yield* (await whole()).auditPieces(this.#connection, patient, options);
   }
 }

@@ -83,8 +83,9 @@ export const PAGES: readonly Page[] = [
   ['administrator 0 0', 'administrator.moves', NONE, 20, 80],
   ['ada', 'auditor.waiting', NONE, 20, 100],
   ['ada', 'auditor.events', { filter: EVENTS, shown: 50 }, 80, 810],
-  // Its memory depends on the moment of the look: 17 to 84 MB were seen.
-  ['ada', 'auditor.activity', NONE, 590, 7_500, 128],
+  ['ada', 'auditor.events', { filter: { ...EVENTS, groups: ['sharing'] }, shown: 50 }, 370, 5_300],
+  ['ada', 'auditor.events', { filter: { ...EVENTS, concerning: '$olga' }, shown: 50 }, 30, 1_500],
+  ['ada', 'auditor.activity', NONE, 590, 7_500],
   ['ada', 'auditor.emergencies', PAGE, 30, 220],
 ];
 
@@ -105,6 +106,47 @@ export const COMMANDS: readonly Command[] = [
   ['node', 'backup restore --backup backup --yes', 0, 0, STATE_MEGABYTES],
   ['node', 'compact', 0, 0],
   ['node', 'check', 0, 0, STATE_MEGABYTES],
+];
+
+const SHARE = {
+  delegate: '$bob',
+  categories: ['vital-signs'],
+  months: ['2027-11'],
+  purpose: 'TREAT',
+  expiresAtMs: Date.UTC(2028, 0),
+  message: '',
+};
+const ALLERGY = { kind: 'allergy', name: 'Kiwi', detail: '', severity: 'mild', since: '2009', note: '' };
+const VISIT = { what: 'Eye test', start: '2027-12-20T08:00:00Z', minutes: 45 };
+const NEW = { ...OWN, record: '' };
+
+/** Calls that write, after all that read: one for each way to the ledger that looks at what is there. */
+export const WRITES: readonly Page[] = [
+  [
+    'olga',
+    'patient.add-reading',
+    { code: '8867-4', value: 70, effective: '2027-11-02T08:00:00Z' },
+    40,
+    5_500,
+  ],
+  ['then', 'entry.save', { ...NEW, entry: { ...ALLERGY, isOver: false, isNone: false } }, 50, 400],
+  ['then', 'entry.strike', { ...OWN, record: '$record' }, 50, 260],
+  ['then', 'entry.save-appointment', { ...NEW, entry: { ...VISIT, who: '', place: '', note: '' } }, 20, 110],
+  ['then', 'contact.send', { person: '$dora', text: 'Good morning', answers: '' }, 30, 120],
+  ['then', 'patient.share', SHARE, 50, 270],
+  ['then', 'patient.revoke', { grant: '$grant' }, 30, 140],
+  ['then', 'patient.emergency-out', NONE, 10, 70],
+  ['dora', 'doctor.add-note', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 130],
+  ['then', 'doctor.delegate', { ...HERS, ...SHARE }, 70, 5_800],
+  ['then', 'doctor.printed', { ...HERS, records: [] }, 10, 70],
+  ['alice', 'doctor.request-access', { ...HERS, to: '$dora', message: 'For a second opinion' }, 20, 70],
+  ['administrator 0 0', 'administrator.assign', { ...HERS, doctor: '$bob' }, 10, 70],
+  ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 70],
+];
+
+export const WRITING_COMMANDS: readonly Command[] = [
+  ['olga', 'upload letter.txt', 80, 9_000],
+  ['olga', 'import reading.json --yes', 50, 5_500],
 ];
 
 /** With `AGE=full` only: they open every record, or take seconds for what a line above goes through as well. */
@@ -129,15 +171,14 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
-  writes: `import upload entry.save entry.strike entry.save-appointment entry.cancel-appointment contact.send contact.mark-read
-    contact.send-advice patient.add-reading patient.add-document patient.pause-upload patient.discard-upload patient.undo-import
-    patient.import patient.share patient.revoke patient.refuse patient.accept-doctor patient.end-doctor patient.decline-guardian
-    patient.seal-guardians patient.end-ward patient.move patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew
-    patient.emergency-in patient.emergency-out patient.emergency-review patient.emergency-end patient.invite patient.enrol
-    patient.revoke-device doctor.printed doctor.seal-again doctor.add-note doctor.request-access doctor.refuse-request
-    doctor.send-lines doctor.delegate doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask
-    administrator.decide administrator.assign administrator.end-assignment administrator.emergency-act administrator.recovery-act
-    administrator.guardian-act administrator.move administrator.receive administrator.end-sessions auditor.review`,
+  'writes as one of WRITES does, or one entry by its id': `entry.cancel-appointment contact.mark-read
+    contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
+    patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
+    patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review
+    patient.emergency-end patient.invite patient.enrol patient.revoke-device doctor.seal-again doctor.refuse-request
+    doctor.send-lines doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
+    administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
+    administrator.move administrator.receive administrator.end-sessions auditor.review`,
   'reads no ledger': 'setup keys init genesis config explain doctor dashboard',
   'runs until it is stopped': 'start gateway fhir devnet',
 };

@@ -1,11 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { toHex, wrapRoot } from '#crypto';
 import { readAuditCount, readNextSequence } from '#consensus/ledger';
-import { CHAIN_BLOCKS_MAX } from '#node/client';
+import { CHAIN_BLOCKS_MAX, verifyAudit } from '#node/client';
 import { dataLayout } from '#node/config';
 import { openJournal } from '#storage';
 import { CALL_MAPS } from '../../../dashboard/app/worker/calls.ts';
@@ -14,10 +14,20 @@ import { FIRST_PAGES } from '../../bench/first-pages.ts';
 import { browser, contextOf } from '../../bench/worker-context.ts';
 import type { Spent } from '../../bench/worker-context.ts';
 import { writeLedger, writeNodeFiles } from '../cli/node-disk.ts';
-import { COMMANDS, FULL_COMMANDS, FULL_PAGES, MEGABYTES_MAX, PAGES, UNMEASURED } from './age-ceilings.ts';
+import {
+  COMMANDS,
+  FULL_COMMANDS,
+  FULL_PAGES,
+  MEGABYTES_MAX,
+  PAGES,
+  UNMEASURED,
+  WRITES,
+  WRITING_COMMANDS,
+} from './age-ceilings.ts';
 import type { Ceiling } from './age-ceilings.ts';
 import type { Task } from './age-device.ts';
 import { openMeter } from './age-meter.ts';
+import { readings } from './clinic.ts';
 import type { FakeNetwork } from './fake-node.ts';
 import { ENTRIES } from './old-lists.ts';
 import {
@@ -45,6 +55,7 @@ const ROLES: Readonly<Record<string, string>> = {
   olga: 'patient',
   rita: 'researcher',
   ada: 'auditor',
+  alice: 'doctor',
   dora: 'doctor',
   bob: 'doctor',
 };
@@ -132,8 +143,11 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
     Object.assign(ids, {
       $grant: grant,
       $olga: toHex(clinic.olga.keys.id),
+      $bob: toHex(clinic.bob.keys.id),
       $dora: toHex(clinic.dora.keys.id),
     });
+    writeFileSync(join(cwd, 'letter.txt'), 'Dear colleague');
+    writeFileSync(join(cwd, 'reading.json'), readings(1, Date.UTC(2027, 9))[0]!.resource);
     writeFileSync(join(cwd, 'passphrase'), 'a long enough passphrase');
     for (const who of ['olga', 'administrator 1 0']) {
       const { root } = network.person(who);
@@ -162,44 +176,75 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
     expect(readNextSequence(get, patient, patient)).toBeGreaterThanOrEqual(RECORDS);
   });
 
-  test.for([...PAGES, ...(IS_FULL ? FULL_PAGES : [])])(
-    '%s: %s stays under its ceilings',
-    async ([who, call, given, ...ceiling]) => {
-      const input: unknown =
-        given && JSON.parse(JSON.stringify(given).replaceAll(/\$[a-z]+/g, (name) => ids[name] ?? ''));
-      const nodeId = toHex(network.nodes[homeOf(who)]!.id);
-      const session = {
-        name: who,
-        role: ROLES[who] ?? 'administrator',
-        baseUrl: urlOf(who),
-        nodeId,
-        genesis: network.genesisBytes,
-      };
-      expect(
-        await over({ call, input, nowMs: network.timeMs, ...(who === 'then' ? {} : { session }) }, ceiling),
-      ).toEqual([]);
-    },
+  async function pageOver([who, call, given, ...ceiling]: (typeof PAGES)[number]): Promise<string[]> {
+    const input: unknown =
+      given && JSON.parse(JSON.stringify(given).replaceAll(/\$[a-z]+/g, (name) => ids[name] ?? ''));
+    const nodeId = toHex(network.nodes[homeOf(who)]!.id);
+    const session = {
+      name: who,
+      role: ROLES[who] ?? 'administrator',
+      baseUrl: urlOf(who),
+      nodeId,
+      genesis: network.genesisBytes,
+    };
+    return await over(
+      { call, input, nowMs: network.timeMs, ...(who === 'then' ? {} : { session }) },
+      ceiling,
+    );
+  }
+
+  test.for([...PAGES, ...(IS_FULL ? FULL_PAGES : [])])('%s: %s stays under its ceilings', async (page) =>
+    expect(await pageOver(page)).toEqual([]),
   );
+
+  async function commandOver([who, line, ...ceiling]: (typeof COMMANDS)[number]): Promise<string[]> {
+    const person = [
+      '--node',
+      urlOf(who),
+      '--genesis',
+      'genesis.cbor',
+      '--keystore',
+      who,
+      '--passphrase-file',
+      'passphrase',
+    ];
+    const words = [
+      ...line.split(' '),
+      ...(who === '' ? [] : who === 'node' ? ['--config', node.config] : person),
+    ];
+    return await over({ words, cwd, nowMs: network.timeMs }, ceiling);
+  }
 
   test.for([...COMMANDS, ...(IS_FULL ? FULL_COMMANDS : [])])(
     '%s: phr %s stays under its ceilings',
-    async ([who, line, ...ceiling]) => {
-      const person = [
-        '--node',
-        urlOf(who),
-        '--genesis',
-        'genesis.cbor',
-        '--keystore',
-        who,
-        '--passphrase-file',
-        'passphrase',
-      ];
-      const words = [
-        ...line.split(' '),
-        ...(who === '' ? [] : who === 'node' ? ['--config', node.config] : person),
-      ];
-      expect(await over({ words, cwd, nowMs: network.timeMs }, ceiling)).toEqual([]);
-    },
+    async (command) => expect(await commandOver(command)).toEqual([]),
+  );
+
+  test.for([
+    ['broken off', (bytes: Buffer) => bytes.subarray(0, 0.9 * bytes.length), 850],
+    ['whole, and not renamed', (bytes: Buffer) => bytes, 100],
+    [
+      'damaged in its middle',
+      (bytes: Buffer) => bytes.fill(0, bytes.length >> 1, (bytes.length >> 1) + 64),
+      2_700,
+    ],
+    ['no audit', () => Buffer.from('something else'), 4_400],
+  ] as const)('phr audit save goes on with what holds of a part that is %s', async ([, leave, kilobytes]) => {
+    rmSync(join(cwd, 'again.cbor'), { force: true });
+    writeFileSync(join(cwd, 'again.cbor.part'), leave(readFileSync(join(cwd, 'audit.cbor'))));
+    expect(await commandOver(['olga', 'audit save --out again.cbor', 30, kilobytes])).toEqual([]);
+    const saved = new Uint8Array(readFileSync(join(cwd, 'again.cbor')));
+    expect(verifyAudit(network.backend, network.genesisBytes, saved).lines.length).toBeGreaterThanOrEqual(
+      ENTRIES,
+    );
+  });
+
+  test.for(WRITING_COMMANDS)('%s: phr %s writes under its ceilings', async (command) =>
+    expect(await commandOver(command)).toEqual([]),
+  );
+
+  test.for(WRITES)('%s: %s writes under its ceilings', async (page) =>
+    expect(await pageOver(page)).toEqual([]),
   );
 });
 
@@ -207,8 +252,8 @@ test('every call of a page and every command has a ceiling, or a reason why not'
   const maps = await Promise.all(Object.values(CALL_MAPS).map((load) => load()));
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
   const named = new Set([
-    ...[...PAGES, ...FULL_PAGES].map(([, call]) => call),
-    ...[...COMMANDS, ...FULL_COMMANDS].map(([, words]) => words.split(' ')[0]),
+    ...[...PAGES, ...FULL_PAGES, ...WRITES].map(([, call]) => call),
+    ...[...COMMANDS, ...FULL_COMMANDS, ...WRITING_COMMANDS].map(([, words]) => words.split(' ')[0]),
     ...Object.values(UNMEASURED).flatMap((names) => names.split(/\s+/)),
   ]);
   const all = [...maps.flatMap((calls) => Object.keys(calls)), ...commands.map(({ name }) => name)];
