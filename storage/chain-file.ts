@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { basename } from 'node:path';
+import { DiskWait, withRoom } from './quick-sync.ts';
 import { SharedSync } from './shared-sync.ts';
 
 /** A block as it is stored: `changes` are rows as `encodeRows` makes them. */
@@ -29,10 +30,11 @@ export class ChainFile {
   readonly #fd: number;
   readonly #name: string;
   readonly #sync: SharedSync;
-  /** Where the next entry goes; what lies behind is the rest of a write that did not end. */
+  readonly #wait = new DiskWait();
+  /** Where the next entry goes; what lies behind is room for it, or the rest of a write that did not end. */
   #end = 0;
-  /** Known to be so: the last write here has ended well. */
-  #endsThere = false;
+  /** Of the file, while only zeros are known to lie behind that: the last write here has ended well. */
+  #size: number | undefined;
 
   /** @param flags of `open`: `wx+` makes the file, `r+` and `r` open it */
   constructor(file: string, flags: 'wx+' | 'r+' | 'r') {
@@ -53,11 +55,14 @@ export class ChainFile {
     [entry.height, ...parts.map(({ length }) => length)].forEach((one, i) => bytes.writeUInt32BE(one, 4 * i));
     this.#sumOf(bytes).copy(bytes, SUM_AT);
     const at = this.#end;
-    if (!this.#endsThere && fstatSync(this.#fd).size > at) ftruncateSync(this.#fd, at);
-    this.#endsThere = false;
-    for (let done = 0; done < bytes.length;)
-      done += writeSync(this.#fd, bytes, done, bytes.length - done, at + done);
-    this.#endsThere = true;
+    if (this.#size === undefined && fstatSync(this.#fd).size > at) ftruncateSync(this.#fd, at);
+    const size = this.#size ?? at;
+    const written = withRoom(bytes, at, size);
+    this.#size = undefined;
+    let done = 0;
+    // The room may be cut short: a disk that is nearly full takes the block all the same.
+    while (done < bytes.length) done += writeSync(this.#fd, written, done, written.length - done, at + done);
+    this.#size = Math.max(size, at + done);
     this.#end += bytes.length;
     this.#sync.wrote();
     return at;
@@ -96,7 +101,7 @@ export class ChainFile {
 
   /** @throws StorageError `write-failed` */
   async synced(): Promise<void> {
-    if (!this.#sync.isDone) await this.#sync.sync();
+    if (!this.#sync.isDone && !this.#wait.tries(() => this.#sync.now())) await this.#sync.sync();
   }
 
   /** @throws StorageError `write-failed` */
@@ -105,6 +110,7 @@ export class ChainFile {
   }
 
   close(): void {
+    if (this.#size !== undefined) ftruncateSync(this.#fd, this.#end);
     this.#sync.close();
     closeSync(this.#fd);
   }

@@ -14,6 +14,7 @@ import { StorageError } from './storage-error.ts';
  *                  of the page; the first release did not fill
  *
  * So each group begins on a page of its own: a sync writes no page that it need not, and none that holds earlier votes.
+ * Behind the last group may lie zeros, as room for the next.
  * A group is written only after the one before it is synced. So an unreadable group that something readable follows
  * was durable once and is damage; an unreadable last group may be a write that a crash cut short.
  */
@@ -67,7 +68,8 @@ export function scanJournal(file: Buffer): JournalScan {
   while (offset < file.byteLength) {
     const end = groupEnd(file, offset, groups + 1);
     if (end === undefined) {
-      if (!isTorn(file, offset, groups + 1)) throw new StorageError('journal-corrupt', { facts: { offset } });
+      if (!isTorn(withoutRoom(file), offset, groups + 1))
+        throw new StorageError('journal-corrupt', { facts: { offset } });
       break;
     }
     records.push(...splitRecords(file.subarray(offset + GROUP_HEADER_BYTES, end), offset));
@@ -113,6 +115,12 @@ function isTorn(file: Buffer, offset: number, sequence: number): boolean {
     if (end < file.byteLength) return false;
   }
   return hasZeroSector(file, offset);
+}
+
+/** Up to the last sector that was written: the zeros behind it say nothing of the group before them. */
+function withoutRoom(file: Buffer): Buffer {
+  const written = file.findLastIndex((byte) => byte !== 0) + 1;
+  return file.subarray(0, Math.ceil(written / SECTOR_BYTES) * SECTOR_BYTES);
 }
 
 function isFollowed(file: Buffer, offset: number, sequence: number): boolean {

@@ -9,11 +9,13 @@ import {
   readFileSync,
   rmSync,
   write,
+  writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { replaceFile, syncDirectoryNow } from './durable-file.ts';
 import { encodeGroup, scanJournal } from './journal-format.ts';
+import { DiskWait, withRoom } from './quick-sync.ts';
 import { StorageError } from './storage-error.ts';
 
 /** Largest record, in bytes: a proposal with its justification fits. */
@@ -66,6 +68,8 @@ class GroupJournal implements Journal {
   /** Undefined while the file is replaced, and for good when that failed. */
   #fd: number | undefined;
   #bytes: number;
+  /** Of the file: behind its groups lie zeros. */
+  #size: number;
   #sequence: number;
   #group: Group = newGroup();
   #tail: Promise<void> = Promise.resolve();
@@ -77,6 +81,7 @@ class GroupJournal implements Journal {
     this.#disk = disk;
     this.#fd = fd;
     this.#bytes = bytes;
+    this.#size = bytes;
     this.#sequence = groups + 1;
   }
 
@@ -125,6 +130,7 @@ class GroupJournal implements Journal {
     if (this.#closed) return;
     this.#closed = true;
     await this.#tail;
+    if (this.#fd !== undefined && this.#failure === undefined) ftruncateSync(this.#fd, this.#bytes);
     this.#release();
   }
 
@@ -150,8 +156,10 @@ class GroupJournal implements Journal {
   async #writeGroup(records: readonly Uint8Array[]): Promise<void> {
     if (this.#fd === undefined) throw new StorageError('journal-closed');
     const bytes = encodeGroup(this.#sequence, records, this.#bytes);
-    await this.#disk.write(this.#fd, bytes, this.#bytes);
+    const written = withRoom(bytes, this.#bytes, this.#size);
+    await this.#disk.write(this.#fd, written, this.#bytes);
     await this.#disk.datasync(this.#fd);
+    this.#size = Math.max(this.#size, this.#bytes + written.byteLength);
     this.#bytes += bytes.byteLength;
     this.#sequence += 1;
   }
@@ -164,6 +172,7 @@ class GroupJournal implements Journal {
     await replaceFile(path, join(this.#directory, REWRITE_FILE), bytes);
     this.#fd = openSync(path, constants.O_RDWR | DSYNC);
     this.#bytes = bytes.byteLength;
+    this.#size = bytes.byteLength;
     this.#sequence = records.length === 0 ? 1 : 2;
   }
 
@@ -192,21 +201,24 @@ export function openJournal(directory: string, options: { disk?: JournalDisk } =
     if (scan.wholeBytes < file.byteLength) ftruncateSync(fd, scan.wholeBytes);
     fsyncSync(fd);
     syncDirectoryNow(directory);
-    return new GroupJournal(directory, options.disk ?? NODE_DISK, fd, scan.wholeBytes, scan.groups);
+    return new GroupJournal(directory, options.disk ?? nodeDisk(), fd, scan.wholeBytes, scan.groups);
   } catch (error) {
     closeSync(fd);
     throw error instanceof StorageError ? error : new StorageError('read-failed', { cause: error });
   }
 }
 
-const NODE_DISK: JournalDisk = {
-  async write(fd, bytes, position) {
-    for (let done = 0; done < bytes.byteLength;) {
-      done += await writeSome(fd, bytes, done, position + done);
-    }
-  },
-  datasync: DSYNC === 0 ? promisify(fdatasync) : () => Promise.resolve(),
-};
+function nodeDisk(): JournalDisk {
+  const wait = new DiskWait();
+  return {
+    async write(fd, bytes, position) {
+      let done = 0;
+      wait.tries(() => (done = writeSync(fd, bytes, 0, bytes.byteLength, position)));
+      while (done < bytes.byteLength) done += await writeSome(fd, bytes, done, position + done);
+    },
+    datasync: DSYNC === 0 ? promisify(fdatasync) : () => Promise.resolve(),
+  };
+}
 
 /** Bytes written by one call of write(2), which may be fewer than asked. */
 async function writeSome(fd: number, bytes: Uint8Array, from: number, position: number): Promise<number> {

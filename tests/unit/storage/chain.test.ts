@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
@@ -47,10 +47,10 @@ const chainIn = (directory: string): string =>
 function crashed(): { directory: string; ends: number[]; copy: () => string } {
   const [running, directory] = [scratchDirectory(), scratchDirectory()];
   const store = openLedgerStore(running);
-  const ends = Array.from({ length: 20 }, (_, i) => {
-    commit(store, i + 1);
-    return statSync(chainIn(running)).size;
-  });
+  for (let height = 1; height <= 20; height += 1) commit(store, height);
+  const file = new ChainFile(chainIn(running), 'r');
+  const ends = [...[...file.follow(0, 1).values()].slice(1), file.end];
+  file.close();
   const copy = (): string => {
     const to = scratchDirectory();
     cpSync(directory, to, { recursive: true });
@@ -75,7 +75,7 @@ it('a file of blocks ends with the last whole one, cut at any length or with any
   const file = new ChainFile(path, 'wx+');
   const ends = [1, 2].map((height) => {
     file.append(entryOf(height));
-    return statSync(path).size;
+    return file.end;
   });
   file.close();
   const whole = readFileSync(path);

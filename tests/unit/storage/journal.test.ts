@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { openJournal, StorageError } from '#storage';
 import type { JournalDisk } from '#storage';
+import { scanJournal } from '../../../storage/journal-format.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 
 const record = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -31,7 +32,7 @@ async function written(directory: string, groups: string[][]): Promise<number[]>
   for (const group of groups) {
     for (const text of group) journal.append(record(text));
     await journal.sync();
-    ends.push(statSync(fileOf(directory)).size);
+    ends.push(journal.bytes);
   }
   await journal.close();
   return ends;
@@ -99,7 +100,8 @@ describe('journal', () => {
     }
     const pages = writes.map(({ from, to }) => [Math.floor(from / 4096), to / 4096]);
     expect(pages).toEqual([
-      [0, 1],
+      // With room for those that follow.
+      [0, 65],
       [1, 2],
       [2, 3],
       [3, 4],
@@ -212,6 +214,18 @@ describe('journal', () => {
     expect(reopened(directory)).toEqual(['a', 'b']);
   });
 
+  it('cuts a last group that was written into its room, whichever of its sectors are missing', async () => {
+    const directory = scratchDirectory();
+    const [first, second] = (await written(directory, [['a'], ['b'.repeat(3000)]])) as [number, number];
+    const whole = Buffer.concat([readFileSync(fileOf(directory))], second + 8192);
+    for (let missing = 0; missing < 256; missing += 1) {
+      const bytes = Buffer.from(whole);
+      for (let i = 0; i < 8; i += 1)
+        if ((missing >> i) & 1) bytes.fill(0, first + 512 * i, first + 512 * (i + 1));
+      expect(scanJournal(bytes).wholeBytes).toBe(missing === 0 ? second : first);
+    }
+  });
+
   it('cuts a file that was lengthened but not written', async () => {
     const directory = scratchDirectory();
     const [end] = (await written(directory, [['a']])) as [number];
@@ -244,20 +258,23 @@ describe('journal', () => {
     expect(codeOf(() => openJournal(directory))).toBe('journal-corrupt');
   });
 
-  it('refuses a damaged last group that was written in full: cutting it would forget a vote', async () => {
-    const directory = scratchDirectory();
-    const [first, second] = (await written(directory, [['a'], [randomBytes(300).toString('hex')]])) as [
-      number,
-      number,
-    ];
-    const whole = readFileSync(fileOf(directory));
-    for (const at of placesIn(first, second)) {
-      const bytes = Buffer.from(whole);
-      bytes[at] = (bytes[at] ?? 0) ^ 1;
-      writeFileSync(fileOf(directory), bytes);
-      expect(codeOf(() => openJournal(directory))).toBe('journal-corrupt');
-    }
-  });
+  it.each([0, 8192])(
+    'refuses a damaged last group with %i zeros behind it: cutting it would forget a vote',
+    async (room) => {
+      const directory = scratchDirectory();
+      const [first, second] = (await written(directory, [['a'], [randomBytes(300).toString('hex')]])) as [
+        number,
+        number,
+      ];
+      const whole = Buffer.concat([readFileSync(fileOf(directory))], second + room);
+      for (const at of placesIn(first, second)) {
+        const bytes = Buffer.from(whole);
+        bytes[at] = (bytes[at] ?? 0) ^ 1;
+        writeFileSync(fileOf(directory), bytes);
+        expect(codeOf(() => openJournal(directory))).toBe('journal-corrupt');
+      }
+    },
+  );
 
   it('refuses a group that is missing between two others', async () => {
     const directory = scratchDirectory();

@@ -2,10 +2,11 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { sha256, uint32 } from '#crypto';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
+import { DiskWait } from '../../../storage/quick-sync.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { until } from '../../until.ts';
 
@@ -46,15 +47,39 @@ describe('the write-ahead log', () => {
   });
 });
 
-describe('a block', () => {
+describe('a block on a quick disk', () => {
+  const { fdatasyncSync } = fs;
+  afterEach(() => {
+    fs.fdatasyncSync = fdatasyncSync;
+    syncBuiltinESMExports();
+  });
+
+  it('is synced at once, and never called durable after a sync that failed', async () => {
+    const store = openLedgerStore(scratchDirectory());
+    commit(store, 1);
+    const sync = vi.fn(() => {
+      throw new Error('EIO');
+    });
+    fs.fdatasyncSync = sync;
+    syncBuiltinESMExports();
+    await expect(store.synced()).rejects.toMatchObject({ code: 'write-failed' });
+    await expect(store.synced()).rejects.toMatchObject({ code: 'write-failed' });
+    expect(sync).toHaveBeenCalledOnce();
+    store.close();
+  });
+});
+
+describe('a block on a slow disk', () => {
   const { fdatasync } = fs;
   const syncs: ((error: Error | null) => void)[] = [];
   beforeEach(() => {
     syncs.length = 0;
+    vi.spyOn(DiskWait.prototype, 'tries').mockReturnValue(false);
     fs.fdatasync = ((_fd: number, done: (error: Error | null) => void) => void syncs.push(done)) as never;
     syncBuiltinESMExports();
   });
   afterEach(() => {
+    vi.restoreAllMocks();
     fs.fdatasync = fdatasync;
     syncBuiltinESMExports();
   });
