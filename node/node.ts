@@ -45,7 +45,7 @@ const STATUS_MS = 1_000;
 /** And after blocks not more often: a busy network makes dozens a second, and a status takes as long as a small one of them. */
 const STATUS_PAUSE_MS = 100;
 /** Logs, lists and register take the blocks of this time together. Whoever reads them does not wait for that. */
-const FOLLOW_PAUSE_MS = 50;
+const FOLLOW_PAUSE_MS = 200;
 
 export interface PhrNode {
   readonly services: NodeServices;

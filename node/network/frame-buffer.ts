@@ -76,8 +76,8 @@ export class FrameBuffer {
 
 /** The frame around `payload`. */
 export function encodeFrame(payload: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(LENGTH_BYTES + payload.byteLength);
-  new DataView(frame.buffer).setUint32(0, payload.byteLength);
+  const frame = Buffer.allocUnsafe(LENGTH_BYTES + payload.byteLength);
+  frame.writeUInt32BE(payload.byteLength);
   frame.set(payload, LENGTH_BYTES);
   return frame;
 }

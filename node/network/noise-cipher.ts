@@ -33,7 +33,7 @@ export const noiseCrypto: typeof defaultCrypto = {
   ...defaultCrypto,
   chaCha20Poly1305Encrypt(plaintext, nonce, additional, key) {
     const plain = plaintext.subarray();
-    const sealed = new Uint8Array(plain.length + TAG_BYTES);
+    const sealed = Buffer.allocUnsafe(plain.length + TAG_BYTES);
     cipher.crypto_aead_chacha20poly1305_ietf_encrypt(sealed, plain, orNull(additional), null, nonce, key);
     return sealed;
   },

@@ -1,31 +1,9 @@
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface';
 import type { yamux } from '@libp2p/yamux';
+import { corkForThisTurn, ESTABLISHED, receiveShortWay, sendShortWay } from './short-way.ts';
+import type { NoiseLink, TcpLink, YamuxMuxer, YamuxStream } from './short-way.ts';
 
 type YamuxFactory = ReturnType<typeof yamux>;
-
-/** What this file knows of libp2p beyond its types; tests/network/frames.test.ts fails when an update changes it. */
-interface SocketLink {
-  readonly socket: { cork(): void; uncork(): void };
-}
-interface NoiseLink {
-  readonly decoder: { lengthDecoder(bytes: Bytes): number };
-}
-interface Bytes {
-  readonly length: number;
-  get(index: number): number;
-}
-interface YamuxMuxer {
-  _newStream(...args: unknown[]): YamuxStream;
-}
-interface YamuxStream {
-  readonly state: number;
-  readonly recvWindow: number;
-  readonly recvWindowCapacity: number;
-  sendWindowUpdate(): void;
-}
-
-/** The stream is open, and neither side owes the other an answer to that. */
-const ESTABLISHED = 3;
 
 /**
  * TCP whose writes of one turn of the event loop leave as one: libp2p writes the length and the body of every encrypted
@@ -37,19 +15,10 @@ export function corkedLinks(): ConnectionProtector {
 }
 
 function corked(link: MessageStream): MessageStream {
-  const { socket } = link as unknown as SocketLink;
+  const { socket } = link as TcpLink;
   const send = link.send.bind(link);
-  let isCorked = false;
-  const uncork = (): void => {
-    isCorked = false;
-    socket.uncork();
-  };
   link.send = (data) => {
-    if (!isCorked) {
-      isCorked = true;
-      socket.cork();
-      process.nextTick(uncork);
-    }
+    corkForThisTurn(socket);
     return send(data);
   };
   return link;
@@ -60,7 +29,7 @@ const NOT_HERE = 0xffff;
 
 /** libp2p's Noise finds out by an error that no further frame has come, after each that did. */
 function withoutErrors(link: MessageStream): MessageStream {
-  const { decoder } = link as unknown as NoiseLink;
+  const { decoder } = link as NoiseLink;
   decoder.lengthDecoder = (bytes) => (bytes.length < 2 ? NOT_HERE : (bytes.get(0) << 8) | bytes.get(1));
   return link;
 }
@@ -77,7 +46,12 @@ export function seldomUpdated(make: YamuxFactory): YamuxFactory {
       const muxer = createStreamMuxer(withoutErrors(link));
       const inner = muxer as unknown as YamuxMuxer;
       const newStream = inner._newStream.bind(muxer);
-      inner._newStream = (...args) => seldomUpdating(newStream(...args));
+      inner._newStream = (...args) => {
+        const stream = seldomUpdating(newStream(...args));
+        sendShortWay(stream, inner, link as NoiseLink);
+        return stream;
+      };
+      receiveShortWay(inner, link as NoiseLink);
       return muxer;
     };
     return factory;

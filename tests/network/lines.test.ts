@@ -21,7 +21,9 @@ afterEach(async () => {
 });
 
 const idOf = (n: number): Uint8Array => new Uint8Array(32).fill(n + 1);
-const portOf = (network: Network): number => Number(network.addresses()[0]?.split('/')[4]);
+/** None while it does not listen. */
+const portOf = (network: Network): number | undefined =>
+  Number(network.addresses()[0]?.split('/')[4]) || undefined;
 
 /** Two members, each reached over a line of its own; `also` are addresses that the ledger names before that. */
 async function pair(

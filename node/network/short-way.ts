@@ -1,0 +1,139 @@
+import type { Socket } from 'node:net';
+import type { MessageStream } from '@libp2p/interface';
+
+/**
+ * A short message goes through three streams of libp2p on each side, TCP, Noise and Yamux, and each of them queues it and tells of
+ * it by an event: a fifth of all that a vote costs. While nothing waits in any of them, it is passed straight through. The bytes
+ * on the wire are the same, and everything else takes libp2p's own way.
+ *
+ * The types below are what this file knows of libp2p beyond its own; tests/network/short-way.test.ts fails when an update changes it.
+ */
+type Data = Parameters<MessageStream['send']>[0];
+
+interface Link extends MessageStream {
+  readonly readStatus: string;
+  readonly writeStatus: string;
+}
+
+export interface TcpLink extends Link {
+  readonly socket: Socket;
+  onData(bytes: Uint8Array): void;
+}
+
+export interface NoiseLink extends Link {
+  readonly stream: TcpLink;
+  readonly decoder: { readonly buffer: Queued; lengthDecoder(bytes: Queued): number };
+  readonly handshake: { encrypt(plain: Data): Data; decrypt(sealed: Uint8Array): Data };
+}
+
+interface Queued {
+  readonly length: number;
+  get(index: number): number;
+}
+
+export interface YamuxMuxer {
+  readonly status: string;
+  readonly decoder: { readonly buffer: Queued };
+  onData(data: Data): void;
+  handleFrame(frame: { header: YamuxHeader; data: Uint8Array }): void;
+  abort(error: unknown): void;
+  _newStream(...args: unknown[]): YamuxStream;
+}
+
+interface YamuxHeader {
+  readonly type: number;
+  readonly flag: number;
+  readonly streamID: number;
+  readonly length: number;
+}
+
+export interface YamuxStream extends Link {
+  readonly streamId: number;
+  readonly state: number;
+  readonly recvWindow: number;
+  readonly recvWindowCapacity: number;
+  sendWindowCapacity: number;
+  sendWindowUpdate(): void;
+}
+
+/** The stream is open, and neither side owes the other an answer to that. */
+export const ESTABLISHED = 3;
+/** Of what a socket may hold with it: below the mark at which it asks its writer to wait. */
+const SHORT_BYTES_MAX = 16 * 1024;
+const NOISE_LENGTH_BYTES = 2;
+/** Version, type and flags, all zero in a plain frame of data (4) | stream (4) | length (4). */
+const YAMUX_HEADER_BYTES = 12;
+
+const uncork = (socket: Socket): void => socket.uncork();
+
+/** What is written in this turn of the event loop leaves as one. */
+export function corkForThisTurn(socket: Socket): void {
+  if (socket.writableCorked > 0) return;
+  socket.cork();
+  process.nextTick(uncork, socket);
+}
+
+const takes = (link: Link): boolean =>
+  link.writeStatus === 'writable' && link.writeBufferLength === 0 && !link.writableNeedsDrain;
+const gives = (link: Link): boolean => link.readStatus === 'readable' && link.readBufferLength === 0;
+
+/** Lets a stream write short messages to the socket itself. */
+export function sendShortWay(stream: YamuxStream, muxer: YamuxMuxer, link: NoiseLink): void {
+  const { stream: tcp, handshake } = link;
+  const { socket } = tcp;
+  const send = stream.send.bind(stream);
+  stream.send = (data) => {
+    const { byteLength: length } = data;
+    const fits = length < Math.min(stream.sendWindowCapacity, SHORT_BYTES_MAX - socket.writableLength);
+    const isOpen = stream.state === ESTABLISHED && muxer.status === 'open';
+    if (length === 0 || !fits || !isOpen || !takes(stream) || !takes(link) || !takes(tcp)) return send(data);
+    const plain = Buffer.allocUnsafe(YAMUX_HEADER_BYTES + length);
+    plain.writeUInt32BE(0);
+    plain.writeUInt32BE(stream.streamId, 4);
+    plain.writeUInt32BE(length, 8);
+    plain.set(data.subarray(), YAMUX_HEADER_BYTES);
+    const sealed = handshake.encrypt(plain).subarray();
+    const frame = Buffer.allocUnsafe(NOISE_LENGTH_BYTES + sealed.length);
+    frame.set(sealed, frame.writeUInt16BE(sealed.length));
+    stream.sendWindowCapacity -= length;
+    corkForThisTurn(socket);
+    socket.write(frame);
+    return true;
+  };
+}
+
+/** Hands the frames of Noise that come whole from the socket to the muxer. */
+export function receiveShortWay(muxer: YamuxMuxer, link: NoiseLink): void {
+  const { stream: tcp, handshake, decoder } = link;
+  const onData = tcp.onData.bind(tcp);
+  tcp.onData = (bytes) => {
+    let at = 0;
+    while (decoder.buffer.length === 0 && muxer.status === 'open' && gives(link) && gives(tcp)) {
+      const from = at + NOISE_LENGTH_BYTES;
+      const to = from + (((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0));
+      if (to === from || to > bytes.length) break;
+      try {
+        demultiplex(muxer, handshake.decrypt(bytes.subarray(from, to)).subarray());
+      } catch (error) {
+        muxer.abort(error);
+        return link.abort(error as Error);
+      }
+      at = to;
+    }
+    if (at < bytes.length) onData(bytes.subarray(at));
+  };
+}
+
+function demultiplex(muxer: YamuxMuxer, plain: Uint8Array): void {
+  const length = plain.length - YAMUX_HEADER_BYTES;
+  const isAlone = length > 0 && muxer.decoder.buffer.length === 0;
+  if (!isAlone || wordAt(plain, 0) !== 0 || wordAt(plain, 8) !== length) return muxer.onData(plain);
+  const header = { type: 0, flag: 0, streamID: wordAt(plain, 4), length };
+  muxer.handleFrame({ header, data: plain.subarray(YAMUX_HEADER_BYTES) });
+}
+
+function wordAt(bytes: Uint8Array, at: number): number {
+  let word = 0;
+  for (let i = at; i < at + 4; i++) word = word * 256 + (bytes[i] ?? 0);
+  return word;
+}
