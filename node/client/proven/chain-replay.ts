@@ -92,7 +92,7 @@ export class ChainReplay {
     const known = this.#newest;
     const range = { from: (known?.header.height ?? 0) + 1, ...(known ? { parent: known.hash } : {}) };
     for await (const block of this.#client.chain.blocks(range, options)) this.#apply(block);
-    return this.#report();
+    return this.report;
   }
 
   #apply(block: CertifiedBlock): void {
@@ -124,7 +124,8 @@ export class ChainReplay {
     if (block.round > 0) this.#laterRounds += 1;
   }
 
-  #report(): ReplayReport {
+  /** Of the blocks that were replayed so far. */
+  get report(): ReplayReport {
     const newest = this.#newest;
     const { chainId, genesis } = this.#client;
     return {

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { ClientError } from '#node/client';
 import type { PhrClient } from '#node/client';
 import { safeHarborFindings, studyPurpose } from '#node/records';
 import { sharedWith } from '../../../dashboard/app/pages/parts/share-range.ts';
@@ -185,6 +186,19 @@ describe("an auditor's calls", () => {
     expect((await proof(maria.slice(0, 8))).name).toBe(`phr-audit-${maria.slice(0, 16)}.phr-audit`);
     expect(await failure(proof(toHex(clinic.bob.keys.id).slice(0, 8)))).toBe('not-found');
     expect(await failure(proof(maria.slice(0, 7)))).toBe('input-invalid');
+  });
+
+  it('say of a chain that is too long for a browser how much of it was checked', async () => {
+    const verify = () => auditorCalls['auditor.verify'](contextOf(clinic.alice), undefined);
+    const { isWhole, transactions } = await verify();
+    expect(isWhole).toBe(true);
+    const blocks = clinic.alice.chain.blocks.bind(clinic.alice.chain);
+    vi.spyOn(clinic.alice.chain, 'blocks').mockImplementationOnce(async function* (range) {
+      yield* blocks({ ...range, to: 3 });
+      throw new ClientError('input-invalid', { what: 'a longer chain than a replay keeps' });
+    });
+    const part = await verify();
+    expect([part.isWhole, part.blocks, part.transactions < transactions]).toEqual([false, 3, true]);
   });
 
   it('say that the chain does not hold when a node shows another one', async () => {

@@ -65,8 +65,12 @@ function Verified({ report }: { report: Report }) {
   const { blocks, transactions, signersMin, signersMax, validators, quorum, tookMs } = report;
   return (
     <>
-      <Notice tone="good" title={t('auditor.chain.holds')}>
+      <Notice
+        tone={report.isWhole ? 'good' : 'wait'}
+        title={t(report.isWhole ? 'auditor.chain.holds' : 'auditor.chain.part')}
+      >
         <p>{t('auditor.chain.holds.text', { blocks, transactions })}</p>
+        {report.isWhole ? null : <p>{t('auditor.chain.part.text')}</p>}
         <p class="small">{t('auditor.chain.took', { seconds: numberText(tookMs / 1000, 1) })}</p>
       </Notice>
       <Summary

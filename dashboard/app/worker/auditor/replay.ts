@@ -1,10 +1,12 @@
 import { toHex } from '#crypto';
 import { validatorsOf } from '#consensus/ledger';
-import { ChainReplay } from '#node/client';
+import { ChainReplay, ClientError } from '#node/client';
 import type { CallOptions, PhrClient } from '#node/client';
 
 /** What a verified chain says of itself, for the page. */
 export interface ChainReport {
+  /** False of a chain that is longer than a browser can execute: all else is of its beginning. */
+  isWhole: boolean;
   blocks: number;
   transactions: number;
   height: number;
@@ -36,11 +38,22 @@ export interface NodeReport {
   isSelf: boolean;
 }
 
+async function isReplayed(replay: ChainReplay, options: CallOptions): Promise<boolean> {
+  try {
+    await replay.catchUp(options);
+    return true;
+  } catch (error) {
+    if (error instanceof ClientError && error.code === 'input-invalid') return false;
+    throw error;
+  }
+}
+
 /** Executes the ledger anew and says what came out, and what each institution signed. */
 export async function verifyChain(client: PhrClient, options: CallOptions): Promise<ChainReport> {
   const begun = performance.now();
   const replay = new ChainReplay(client);
-  const [report, status] = await Promise.all([replay.catchUp(options), client.status(options)]);
+  const [isWhole, status] = await Promise.all([isReplayed(replay, options), client.status(options)]);
+  const { report } = replay;
   const validators = validatorsOf(client.genesis);
   const nodes = validators.map(({ id }, index): NodeReport => {
     const text = toHex(id);
@@ -58,6 +71,7 @@ export async function verifyChain(client: PhrClient, options: CallOptions): Prom
     };
   });
   return {
+    isWhole,
     blocks: report.blocks,
     transactions: report.transactions,
     height: report.height,

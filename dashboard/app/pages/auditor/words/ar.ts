@@ -55,6 +55,9 @@ export const words: Translation<typeof en> = {
   'auditor.chain.holds': 'السلسلة سليمة',
   'auditor.chain.holds.text':
     '{blocks} كتلة فيها {transactions} معاملة تتبع القواعد من البداية، وكل حالة هي التي وُقعت.',
+  'auditor.chain.part': 'فُحصت بداية السلسلة فقط',
+  'auditor.chain.part.text':
+    'إنها أطول مما يستطيع المتصفح تنفيذه. وكل كتلة لاحقة تراها في الأحداث تُفحص بتواقيع المؤسسات.',
   'auditor.chain.took': 'نفذها هذا المتصفح كلها من جديد في {seconds} ث.',
   'auditor.chain.signers': 'التواقيع في الكتلة',
   'auditor.chain.signers.same': '{least} من {total}؛ ويلزم {quorum}',

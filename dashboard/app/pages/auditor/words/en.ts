@@ -56,6 +56,9 @@ export const words = {
   'auditor.chain.holds': 'The chain holds',
   'auditor.chain.holds.text':
     '{blocks} blocks with {transactions} transactions follow from the genesis by the rules, and every state is the one that was signed.',
+  'auditor.chain.part': 'Only the beginning of the chain was checked',
+  'auditor.chain.part.text':
+    'It is longer than a browser can execute. Each later block that you see under Events is checked against the signatures of the institutions.',
   'auditor.chain.took': 'This browser executed them all anew in {seconds} s.',
   'auditor.chain.signers': 'Signatures a block',
   'auditor.chain.signers.same': '{least} of {total}; {quorum} are needed',
