@@ -2,8 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { concatBytes, equalBytes, toHex, utf8 } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { CallOptions, Hit, OpenedRecord, StoredFile } from '#node/client';
-import { CATEGORIES, exportEntriesOf } from '#node/records';
-import type { ExportEntry } from '#node/records';
+import { CATEGORIES } from '#node/records';
 import { UsageError } from './command.ts';
 import type { ExportRun } from './export-run.ts';
 
@@ -63,15 +62,6 @@ export function spooledRecord({ spool }: ExportRun, hit: Hit): ExportedRecord | 
   const end = 2 + (((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0));
   return { hit, mediaType: new TextDecoder().decode(bytes.subarray(2, end)), resource: bytes.subarray(end) };
 }
-
-export const entriesOf = ({ mediaType, resource, hit }: ExportedRecord): ExportEntry[] =>
-  exportEntriesOf({
-    id: toHex(hit.recordId),
-    patient: toHex(hit.patient),
-    mediaType,
-    bytes: resource,
-    timeMs: hit.timeMs,
-  });
 
 /** The bytes of an attached file: those that an earlier run has, then the rest. */
 export async function* piecesOf(

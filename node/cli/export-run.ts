@@ -16,6 +16,7 @@ import {
   bundleOf,
   consentOf,
   encodeResource,
+  exportEntriesOf,
   exportForResearch,
   ndjsonOf,
   parseResource,
@@ -27,7 +28,7 @@ import { UsageError } from './command.ts';
 import { writeBulkFolder } from './export-bulk.ts';
 import { writeArchive, writeBundleWithFiles } from './export-files.ts';
 import type { FileCounts } from './export-files.ts';
-import { entriesOf, hitsOf, recordsOf } from './export-records.ts';
+import { hitsOf, recordsOf } from './export-records.ts';
 import type { ExportedRecord } from './export-records.ts';
 import type { ExportSpool } from './export-spool.ts';
 import { summaryOf } from './export-summary.ts';
@@ -120,7 +121,7 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
 }
 
 async function* entriesIn(records: AsyncIterable<ExportedRecord>): AsyncGenerator<ExportEntry> {
-  for await (const record of records) yield* entriesOf(record);
+  for await (const record of records) yield* exportEntriesOf(record);
 }
 
 /** Behind the records what the ledger says of them, counted. */

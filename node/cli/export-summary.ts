@@ -2,9 +2,9 @@ import { setImmediate } from 'node:timers/promises';
 import { toHex } from '#crypto';
 import { accountPatient } from '#node/client';
 import type { Hit } from '#node/client';
-import { encodeSummary, parseResource, SummarySieve } from '#node/records';
+import { encodeSummary, exportEntriesOf, parseResource, SummarySieve } from '#node/records';
 import type { Resource } from '#node/records';
-import { entriesOf, spooledRecord } from './export-records.ts';
+import { spooledRecord } from './export-records.ts';
 import type { ExportedRecord } from './export-records.ts';
 import type { ExportRun } from './export-run.ts';
 
@@ -30,4 +30,4 @@ export async function summaryOf(run: ExportRun, records: AsyncIterable<ExportedR
 }
 
 const resourcesOf = (record: ExportedRecord | undefined): Resource[] =>
-  record === undefined ? [] : entriesOf(record).map(({ bytes }) => parseResource(bytes));
+  record === undefined ? [] : exportEntriesOf(record).map(({ bytes }) => parseResource(bytes));

@@ -147,10 +147,8 @@ export function viewWithin(view: ChartView, isSeen: (type: string) => boolean): 
 const ownKeysOf = ({ kept }: Shown): string[] =>
   kept.versions.map(({ resource: { resourceType, id } }) => `${resourceType}/${textOf(id) ?? ''}`);
 
-function resourcesOf({ hit, mediaType, resource }: OpenedRecord): Resource[] {
-  const [id, patient] = [toHex(hit.recordId), toHex(hit.patient)];
-  const entries = exportEntriesOf({ id, patient, mediaType, bytes: resource, timeMs: hit.timeMs });
-  return entries.flatMap(({ bytes }) => resourceIn(bytes) ?? []);
+function resourcesOf(record: OpenedRecord): Resource[] {
+  return exportEntriesOf(record).flatMap(({ bytes }) => resourceIn(bytes) ?? []);
 }
 
 /** Undefined for what calls itself FHIR and is none: it must not close a whole record. */

@@ -18,21 +18,18 @@ export interface ExportEntry {
 
 /** A record as it was kept: FHIR, or a document of another kind. */
 export interface KeptRecord {
-  /** Hex. */
-  readonly id: string;
-  readonly patient: string;
+  readonly hit: { readonly recordId: Uint8Array; readonly patient: Uint8Array; readonly timeMs: number };
   readonly mediaType: string;
-  readonly bytes: Uint8Array;
-  readonly timeMs: number;
+  readonly resource: Uint8Array;
 }
 
 /** FHIR as it was kept; a document of another kind as DocumentReference and Binary, so that FHIR tools open it. */
-export function exportEntriesOf({ id, patient, mediaType, bytes, timeMs }: KeptRecord): ExportEntry[] {
+export function exportEntriesOf({ hit, mediaType, resource: bytes }: KeptRecord): ExportEntry[] {
   if (mediaType === FHIR_JSON) return [{ bytes }];
-  const date = new Date(timeMs).toISOString();
+  const date = new Date(hit.timeMs).toISOString();
   const { reference, binary } = attach({
-    id: id.slice(0, 32),
-    subject: `Patient/${patient}`,
+    id: toHex(hit.recordId).slice(0, 32),
+    subject: `Patient/${toHex(hit.patient)}`,
     contentType: mediaType,
     title: `Document of ${date.slice(0, 10)}`,
     bytes,

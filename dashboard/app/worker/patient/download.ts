@@ -1,8 +1,7 @@
-import { toHex } from '#crypto';
 import { openAttached } from '#node/client';
-import type { AttachedFiles, OpenedRecord } from '#node/client';
+import type { AttachedFiles } from '#node/client';
 import { bundleOf, exportEntriesOf, INLINE_BYTES_MAX } from '#node/records';
-import type { ExportEntry, ExportFile } from '#node/records';
+import type { ExportFile } from '#node/records';
 import { recordsOf } from '../record/chart.ts';
 import type { WorkerContext } from '../context.ts';
 import { selfOf } from '../self.ts';
@@ -30,7 +29,7 @@ export async function downloadAll(context: WorkerContext): Promise<Downloaded> {
   const attached = await openAttached(client.files, { patient, records: all }, options);
   const files = inlineOf(attached.found);
   const parts: BlobPart[] = [];
-  const entries = [...all.flatMap(entriesOf), ...files];
+  const entries = [...all.flatMap(exportEntriesOf), ...files];
   for await (const piece of bundleOf(entries, { timeMs: Date.now() })) parts.push(piece as BlobPart);
   const mediaType = 'application/fhir+json';
   const day = new Date().toISOString().slice(0, 10);
@@ -44,15 +43,6 @@ export async function downloadAll(context: WorkerContext): Promise<Downloaded> {
     isComplete,
   };
 }
-
-const entriesOf = ({ hit, mediaType, resource }: OpenedRecord): ExportEntry[] =>
-  exportEntriesOf({
-    id: toHex(hit.recordId),
-    patient: toHex(hit.patient),
-    mediaType,
-    bytes: resource,
-    timeMs: hit.timeMs,
-  });
 
 /** As many as one text takes, the newest first. */
 function inlineOf(found: AttachedFiles['found']): ExportFile[] {
