@@ -50,6 +50,11 @@ export class StoredStates {
     return this.#isHeld;
   }
 
+  /** Of the state that was stored last: about its bytes. */
+  get weight(): number {
+    return this.#top?.weight ?? 0;
+  }
+
   get isWriting(): boolean {
     return this.#folder !== undefined;
   }

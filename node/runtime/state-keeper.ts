@@ -15,6 +15,10 @@ const CHANGED_BYTES_MAX = 64 * 1024 * 1024;
  */
 const READ_KEY_BYTES = 6 * 1024;
 const HELD_KEY_BYTES = 1024;
+/** From this weight of a state on, keys no longer share the pages above theirs: each tenfold adds as much again to a key. */
+const SHARING_WEIGHT_MAX = 100_000_000;
+/** A running node has up to so many times the changes in memory: those being written, and the next. A start holds as many. */
+const HELD_AT_START = 3;
 /** Of rows that are put in order before they go into pages: neighbours share a page. */
 const SORTED_BYTES_MAX = 16 * 1024 * 1024;
 /** Rows that go into pages at a time. */
@@ -128,9 +132,11 @@ export class StateKeeper {
   }
 
   /** A state that is held anyway waits longer: each time almost every page of it is written. */
-  #isMuch({ keys, bytes }: typeof NOTHING): boolean {
-    const keyBytes = this.#states.isHeld ? HELD_KEY_BYTES : READ_KEY_BYTES;
-    return bytes + keys * keyBytes >= this.#limits.changedBytesMax;
+  #isMuch({ keys, bytes }: typeof NOTHING, times = 1): boolean {
+    const { isHeld, weight } = this.#states;
+    const tenfolds = Math.log10(Math.max(1, weight / SHARING_WEIGHT_MAX));
+    const keyBytes = isHeld ? HELD_KEY_BYTES : READ_KEY_BYTES * (1 + tenfolds);
+    return bytes + keys * keyBytes >= times * this.#limits.changedBytesMax;
   }
 
   /** The state that was stored last. */
@@ -157,7 +163,7 @@ export class StateKeeper {
   #catchUp(): LedgerState {
     const rest = resultOf(this.#storeMost());
     const { newest } = rest;
-    if (!this.#states.isHeld && this.#isMuch({ keys: newest.size, bytes: rest.bytes }))
+    if (!this.#states.isHeld && this.#isMuch({ keys: newest.size, bytes: rest.bytes }, HELD_AT_START))
       resultOf(this.#storeChanges(rest));
     this.#changed = { keys: newest.size, bytes: rest.bytes };
     return this.#states.open().with(newest.values());

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, vi } from 'vitest';
 import { sha256, toHex, utf8 } from '#crypto';
-import { LedgerState } from '#consensus/ledger';
+import { LedgerState, StoredStates } from '#consensus/ledger';
 import type { StateChange } from '#consensus/ledger';
 import { StateKeeper } from '#node/runtime';
 import { copyLedger, openLedgerStore } from '#storage';
@@ -168,3 +168,47 @@ it('pages that are lost, damaged or of another ledger are made anew', () => {
   cpSync(join(older, FILE), file);
   expect(expectWhole(directory)).toBe(4);
 });
+
+/** A store whose pages have the first block, and a keeper that takes its state for one of so many bytes. */
+function large(weight: number, changedBytesMax: number) {
+  const store = openLedgerStore(scratchDirectory());
+  commit(store, 1);
+  for (const _step of new StateKeeper({ store, limits: STORED_AT_ONCE }).storeAll());
+  vi.spyOn(StoredStates.prototype, 'weight', 'get').mockReturnValue(weight);
+  const keeper = () => new StateKeeper({ store, limits: { heldBytesMax: 0, changedBytesMax } });
+  return { store, keeper, [Symbol.dispose]: () => (vi.restoreAllMocks(), store.close()) };
+}
+/** What the changes of a block count for in a state of a million keys. */
+const BLOCK_BYTES = 1_900_000;
+
+it.each([
+  [1e8, 7],
+  [1e9, 4],
+  [1e10, 3],
+])(
+  'a state of %d bytes is begun to be stored with block %i: the larger, the less waits in memory',
+  (weight, first) => {
+    using kept = large(weight, 5.4 * BLOCK_BYTES);
+    const keeper = kept.keeper();
+    let [state, height] = [keeper.open(stateAt(1).root), 1];
+    const add = vi.spyOn(kept.store.pages(), 'add');
+    while (add.mock.calls.length === 0) {
+      height += 1;
+      state = keeper.advance(state.with(changesAt(height)), height, changesAt(height));
+    }
+    expect(height).toBe(first);
+  },
+);
+
+it.each([
+  [3, 1],
+  [6, 6],
+])(
+  'a start after block %i has pages of block %i: it writes none for what a running node holds',
+  (last, saved) => {
+    using kept = large(1e8, BLOCK_BYTES);
+    for (let height = 2; height <= last; height++) commit(kept.store, height);
+    expect(kept.keeper().open(stateAt(last).root).root).toEqual(stateAt(last).root);
+    expect(kept.store.pages().saved.height).toBe(saved);
+  },
+);
