@@ -133,3 +133,18 @@ export function splittingOf(root: string, lots: readonly Lot[]) {
   }));
   return { groups, includeDependenciesRecursively: false };
 }
+
+/** @throws Error when scripts wait for each other: one of them would run before what it uses, and only a browser would tell */
+export function assertNoCycle(chunks: Chunks): void {
+  const cleared = new Set<string>();
+  const visit = (name: string, path: readonly string[]): void => {
+    if (path.includes(name)) {
+      const sources = path.slice(path.indexOf(name)).map((one) => chunks[one]?.modules[0] ?? one);
+      throw new Error(`the scripts of these sources import each other: ${sources.join(', ')}`);
+    }
+    if (cleared.has(name)) return;
+    for (const next of chunks[name]?.imports ?? []) visit(next, [...path, name]);
+    cleared.add(name);
+  };
+  for (const name of Object.keys(chunks)) visit(name, []);
+}

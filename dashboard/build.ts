@@ -6,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { DIST, loadAssets, servedFiles, SERVICE_WORKER_PATH } from './assets.ts';
 import { releaseOf } from './release.ts';
-import { lotsOf, noteChunks, splittingOf } from './build-chunks.ts';
+import { assertNoCycle, lotsOf, noteChunks, splittingOf } from './build-chunks.ts';
 import type { Chunks, Lot } from './build-chunks.ts';
 
 const DASHBOARD = fileURLToPath(new URL('./', import.meta.url));
@@ -154,6 +154,7 @@ async function inProduction(run: () => Promise<void>): Promise<void> {
  */
 async function bundle(outDir: string): Promise<void> {
   const chunks = await bundleApp(outDir, lotsOf(await bundleApp(outDir, { page: [], worker: [] })));
+  assertNoCycle(chunks);
   await bundleServiceWorker(outDir, shellOf(outDir, chunks));
   writeFileSync(join(outDir, CHUNKS), JSON.stringify(sortedByName(chunks), null, 1));
 }

@@ -1,4 +1,3 @@
-import { Audit } from '../audit/audit.ts';
 import { Chain } from '../proven/chain.ts';
 import type { CertifiedBlock } from '../proven/chain.ts';
 import type { Newest } from '../proven/newest.ts';
@@ -99,7 +98,8 @@ async function auditedUpTo(
   top: number,
   options: CallOptions,
 ): Promise<Newest<{ readonly height: number }>> {
-  const audit = new Audit(connection);
+  // Named at the top, it would take this file into the script of a patient's first page.
+  const audit = new (await import('../audit/audit.ts')).Audit(connection);
   const { older: count } = await audit.newest(patient, { ...options, limit: 0 });
   const before = await countWhile(count, async (position) => {
     const { entries } = await audit.newest(patient, { ...options, limit: 1, before: position + 1 });

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { ensureBuilt, inputsHash, isFresh } from '../../../dashboard/build.ts';
 import { LoadPath } from './load-path.ts';
+import { assertNoCycle } from '../../../dashboard/build-chunks.ts';
 
 const directories: string[] = [];
 
@@ -63,4 +64,16 @@ describe('the build', () => {
     const [patience] = new LoadPath().filesFor(['node/client/wire/patience.ts']);
     expect(readFileSync(worker, 'utf8')).toContain(`/${patience}`);
   });
+});
+
+it('refuses scripts that import each other, and none that only share one', () => {
+  const chunksOf = (imports: Record<string, string[]>) =>
+    Object.fromEntries(
+      Object.entries(imports).map(([name, names]) => [
+        name,
+        { modules: [`${name}.ts`], entry: null, imports: names, dynamicImports: ['a'], styles: [] },
+      ]),
+    );
+  expect(() => assertNoCycle(chunksOf({ a: ['b', 'c'], b: ['c'], c: [] }))).not.toThrow();
+  expect(() => assertNoCycle(chunksOf({ a: ['b'], b: ['c'], c: ['b'] }))).toThrow('each other: b.ts, c.ts');
 });
