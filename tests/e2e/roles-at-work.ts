@@ -206,11 +206,22 @@ function researcherAtWork(): void {
   });
 }
 
+function scenarioAsThePagesLeaveIt(): void {
+  it('the scenario leaves what the pages would: the study of a share, and the name of whom a doctor asked', async () => {
+    const [patient, doctor] = [await world.inEnglish('ove-lindqvist'), await world.inEnglish('alice-berg')];
+    await Promise.all([arrive(patient, '/patient/sharing'), arrive(doctor, '/doctor/requests')]);
+    expect(await patient.locator('main').innerText()).toContain(STUDIES.heart.title);
+    expect(await doctor.locator('main').innerText()).toContain('MCCULLOUGH, Luna');
+    await Promise.all([arrive(patient, '/recover'), arrive(doctor, '/recover')]);
+  });
+}
+
 /** What is done in the clinic once every page of it was walked over: it changes what stands on them. */
 export function rolesAtWork(clinic: () => ClinicWorld): void {
   beforeAll(() => {
     world = clinic();
   });
+  scenarioAsThePagesLeaveIt();
   administratorAtWork();
   assigningAtWork();
   invitingAtWork();

@@ -66,7 +66,7 @@ const PDF_WIDTH_PT = 595;
 const PDF_HEIGHT_PT = 842;
 
 /** A PDF of one page: a heading and lines of text in Helvetica (ISO 32000-1, 7.5). Latin letters alone. */
-function letterPdf(heading: string, lines: readonly string[]): Uint8Array {
+export function letterPdf(heading: string, lines: readonly string[]): Uint8Array {
   const text = (size: number, y: number, line: string): string =>
     `BT /F1 ${size} Tf 72 ${y} Td (${line.replaceAll(/[\\()]/g, String.raw`\$&`)}) Tj ET`;
   const content = [

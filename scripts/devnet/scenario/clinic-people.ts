@@ -114,6 +114,12 @@ export const CLINIC_PEOPLE: readonly ClinicPerson[] = [...PATIENTS, ...DOCTORS, 
 export const nameOf = ({ given, family, role }: ClinicPerson): string =>
   `${role === 'doctor' ? 'Dr ' : ''}${given} ${family}`;
 
+/** A patient as the pages name her to a doctor. */
+export function listed(account: string): { name: string; born: string } {
+  const one = CLINIC_PEOPLE.find((each) => each.account === account);
+  return { name: `${one?.family.toUpperCase()}, ${one?.given}`, born: one?.birthDate ?? '' };
+}
+
 /** What she says of herself when she applies: sealed to the administrators, but for professionals' names. */
 export function profileOf(one: ClinicPerson): Profile {
   const { given, family, field, birthDate, gender, account, role, fate } = one;

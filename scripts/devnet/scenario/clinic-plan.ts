@@ -182,6 +182,7 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
     delegate: 'henrik-solberg',
     categories: ['demographics', 'vital-signs'],
     months: [...months, 'all'],
+    message: studyMessage(STUDIES.heart, 'vital signs of a month'),
   });
   return [
     {
@@ -215,7 +216,7 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
       months: [...months],
       revoked: true,
     },
-    { ...heart('grace-okafor'), opens: 5, message: studyMessage(STUDIES.heart, 'vital signs of a month') },
+    { ...heart('grace-okafor'), opens: 5 },
     { ...heart('ove-lindqvist'), opens: 3 },
     { ...heart('tomasz-nowak') },
     {

@@ -1,6 +1,11 @@
-import type { PlannedEmergency } from './clinic-plan.ts';
+import { randomUUID } from 'node:crypto';
+import type { UploadRecord } from '#node/client';
+import { encodeSummary, parseResource } from '#node/records';
+import { DevnetError } from '../devnet-error.ts';
+import { chartOf } from './clinic-chart.ts';
+import type { ClinicPlan, PlannedEmergency } from './clinic-plan.ts';
 import type { Stage } from './play-clinic.ts';
-import { CLINIC_PEOPLE } from './clinic-people.ts';
+import { listed } from './clinic-people.ts';
 
 /** The auditor, who vouched for nobody. */
 const REVIEWER = 'ada-nilsen';
@@ -18,17 +23,34 @@ export async function playEmergencies(stage: Stage): Promise<void> {
   );
 }
 
-async function optIn({ cast, signal }: Stage, account: string): Promise<number> {
-  const { keys } = cast.session(account);
-  const { height } = await cast.client(account).emergencies.optIn({ patient: keys.id }, { signal });
-  return height;
+async function optIn({ cast, plan, signal }: Stage, account: string): Promise<number> {
+  const [client, patient] = [cast.client(account), cast.id(account)];
+  await client.records.upload({ patient, records: [summaryOf(account, plan)] }, { signal });
+  return (await client.emergencies.optIn({ patient }, { signal })).height;
+}
+
+/** What an emergency opens, where the pages put it and keep it up to date. */
+function summaryOf(account: string, plan: ClinicPlan): UploadRecord {
+  const urn = (): string => `urn:uuid:${randomUUID()}`;
+  const [patient, ...entries] = plan.people
+    .filter((person) => person.account === account)
+    .flatMap((person) => chartOf(person, plan))
+    .map(({ resource }) => ({ fullUrl: urn(), resource: parseResource(resource) }))
+    // The key information alone: a doctor's page does not renew a summary that has more than it would write.
+    .filter(
+      ({ resource }) => resource.resourceType !== 'Observation' || resource['id'] === 'visit-0-blood-group',
+    );
+  if (patient === undefined) throw new DevnetError('scenario-failed', [`${account} has no chart`]);
+  const init = { documentId: urn(), compositionId: urn(), author: patient.fullUrl, timeMs: Date.now() };
+  const resource = encodeSummary({ ...init, patient, entries });
+  return { resource, category: 'emergency', month: 'all', keywords: ['type:bundle', 'summary:emergency'] };
 }
 
 async function playEmergency({ cast, signal }: Stage, planned: PlannedEmergency): Promise<void> {
   const { reason, state } = planned;
   // As the page does: with whom it is about in front, and for the auditor to read too.
-  const about = CLINIC_PEOPLE.find(({ account }) => account === planned.patient);
-  const text = `${about?.family.toUpperCase()}, ${about?.given} (${about?.birthDate}): ${planned.text}`;
+  const { name, born } = listed(planned.patient);
+  const text = `${name} (${born}): ${planned.text}`;
   const readers = [cast.id(REVIEWER)];
   const doctor = cast.client(planned.doctor);
   const asked = { patient: cast.id(planned.patient), reason, text, readers, lifetimeMs: LIFETIME_MS };

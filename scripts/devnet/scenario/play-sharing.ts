@@ -1,8 +1,9 @@
-import { toHex } from '#crypto';
+import { toHex, utf8 } from '#crypto';
 import { ClientError } from '#node/client';
-import { consentRecord } from '#node/records';
+import { consentRecord, purposeOf } from '#node/records';
 import { sharingHandlers } from '../actor/sharing-handlers.ts';
 import type { Stage } from './play-clinic.ts';
+import { listed } from './clinic-people.ts';
 import type { PlannedGrant } from './clinic-plan.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -33,16 +34,21 @@ async function playGrant(stage: Stage, planned: PlannedGrant): Promise<number> {
   // Counted from the day of the plan, so that two people who look see the same date.
   const expiresAtMs = plan.endMs + days * DAY_MS;
   const terms = { patient, delegate, categories, months, purpose, expiresAtMs, ...answering };
-  const about = plan.people.find(({ account }) => account === planned.patient);
+  const { name, born } = listed(planned.patient);
   // A study never learns who takes part.
-  const letter =
-    about === undefined || purpose !== 'TREAT'
-      ? {}
-      : { patient: `${about.family.toUpperCase()}, ${about.given}`, born: about.birthDate ?? '' };
+  const letter = purpose === 'TREAT' ? { patient: name, born } : {};
   const { grant, height } = await issuer.sharing.grant({ ...terms, letter }, { signal });
   // As the page does, so that the lists of shares have the words of it.
   const ids = { grant: toHex(grant), patient: toHex(patient), delegate: toHex(delegate) };
-  const facts = { ...ids, categories, months, purpose, createdMs: plan.endMs, expiresAtMs, isRevoked: false };
+  const facts = {
+    ...ids,
+    categories,
+    months,
+    purpose: purposeOf(purpose)?.code ?? purpose,
+    createdMs: plan.endMs,
+    expiresAtMs,
+    isRevoked: false,
+  };
   await issuer.records.upload({ patient, records: [consentRecord(facts, plan.endMs)] }, { signal });
   await cast.reaches(planned.delegate, height, signal);
   if (opens > 0) {
@@ -76,7 +82,8 @@ async function tryTooLate({ cast, signal }: Stage, planned: PlannedGrant, grant:
 }
 
 /** Requests that wait, and one that was refused. */
-export async function playRequests({ cast, plan, tell, signal }: Stage): Promise<void> {
+export async function playRequests(stage: Stage): Promise<void> {
+  const { cast, plan, tell, signal } = stage;
   // One after the other for each asker: she has one open request a patient.
   const byAsker = Map.groupBy(plan.requests, ({ from }) => from);
   await Promise.all(
@@ -94,6 +101,21 @@ export async function playRequests({ cast, plan, tell, signal }: Stage): Promise
       }
     }),
   );
+  await noteNames(stage);
   const waiting = plan.requests.filter(({ refusal }) => refusal === null).length;
   tell(`${waiting} access requests wait, ${plan.requests.length - waiting} refused`);
+}
+
+/** A request does not say whom it is about: as the page does, a doctor keeps the names, sealed to herself. */
+async function noteNames({ cast, plan, signal }: Stage): Promise<void> {
+  const doctors = plan.people.filter(({ role }) => role === 'doctor');
+  await Promise.all(
+    doctors.map(async ({ account }) => {
+      const asked = plan.requests.filter(({ from }) => from === account);
+      if (asked.length === 0) return;
+      const view = asked.map(({ patient }) => [toHex(cast.id(patient)), listed(patient)]);
+      const kept = utf8(JSON.stringify({ view, keptAtMs: Date.now() }));
+      await cast.client(account).account.keepView('asked 1', kept, { signal });
+    }),
+  );
 }

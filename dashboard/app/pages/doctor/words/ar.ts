@@ -134,7 +134,7 @@ export const words: Translation<typeof en> = {
   'doctor.requests.reason': 'سبب الرفض:',
   'doctor.requests.open': 'افتح ما تمت مشاركته',
   'doctor.requests.refuse.title': 'رفض هذا الطلب؟',
-  'doctor.requests.unnamed': 'مريض لم تدوّن اسمه',
+  'doctor.requests.unnamed': 'مريض اسمه غير معروف هنا (الحساب {id})',
   'doctor.request.title': 'طلب جديد',
   'doctor.request.lead': 'اطلب من مريض، أو من الطبيب المعالج له، أن يشاركك شيئا.',
   'doctor.request.patient': 'أي مريض؟',

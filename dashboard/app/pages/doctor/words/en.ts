@@ -107,7 +107,7 @@ export const words = {
   'doctor.requests.reason': 'Reason of the refusal:',
   'doctor.requests.open': 'Open what was shared',
   'doctor.requests.refuse.title': 'Refuse this request?',
-  'doctor.requests.unnamed': 'a patient whose name you did not note',
+  'doctor.requests.unnamed': 'a patient whose name is not known here (account {id})',
   'doctor.request.title': 'New request',
   'doctor.request.lead': 'Ask a patient, or their doctor, to share something with you.',
   'doctor.request.patient': 'Which patient?',
