@@ -1,4 +1,5 @@
 import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import { dateText, minuteText } from '../words/dates.ts';
 import { t } from '../words/translate.ts';
 import { problemOf } from './error-summary.tsx';
@@ -78,6 +79,12 @@ interface TextProps extends FieldProps {
 }
 
 export function TextField(props: TextProps) {
+  const { type = 'text' } = props;
+  const [isShown, setShown] = useState(false);
+  // A form that empties it may stay for the next person.
+  useEffect(() => {
+    if (props.value === '') setShown(false);
+  }, [props.value]);
   return (
     <Frame {...props}>
       <div class="input-row">
@@ -86,15 +93,21 @@ export function TextField(props: TextProps) {
           key={props.name}
           {...describing(props)}
           // The typings know an input by its type; every one of ours takes these attributes.
-          type={(props.type ?? 'text') as 'text'}
+          type={(isShown ? 'text' : type) as 'text'}
           class={`input is-${props.width ?? 'full'}`}
           value={props.value}
           autoComplete={props.autocomplete ?? 'off'}
           inputMode={props.inputMode}
           maxLength={props.lengthMax}
           spellcheck={false}
+          autoCapitalize={isShown ? 'off' : undefined}
           onInput={(event) => props.onInput(event.currentTarget.value)}
         />
+        {type === 'password' ? (
+          <button type="button" class="button is-quiet" onClick={() => setShown(!isShown)}>
+            {t(isShown ? 'design.hide' : 'design.show')} <span class="hidden">{props.label}</span>
+          </button>
+        ) : null}
         {props.suffix === undefined ? null : (
           <span class="suffix" translate={false}>
             {props.suffix}

@@ -29,7 +29,7 @@ export function Navigation({ role, isActive }: { role: PersonRole; isActive: boo
         aria-expanded={isOpen}
         onClick={() => setOpenAt(isOpen ? '' : here)}
       >
-        {t(isOpen ? 'shell.menu.close' : 'shell.menu')}
+        {t('shell.menu')}
       </button>
       <ul>
         {entries.map(({ to, label }) => (

@@ -6,7 +6,6 @@ export const words: Translation<typeof en> = {
   'shell.name': 'PHR Mesh',
   'shell.skip': 'انتقل إلى المحتوى',
   'shell.menu': 'القائمة',
-  'shell.menu.close': 'إغلاق القائمة',
   'shell.sections': 'الأقسام',
   'shell.waiting': {
     one: 'أمر واحد ينتظر',
@@ -84,6 +83,8 @@ export const words: Translation<typeof en> = {
   'design.copied': 'تم النسخ',
   'design.copy.failed': 'لم يُسمح بالنسخ: حدد النص وانسخه بنفسك.',
   'design.qr': 'رمز QR للنص المجاور',
+  'design.show': 'أظهر',
+  'design.hide': 'أخفِ',
   'design.cancel': 'إلغاء',
   'design.back': 'رجوع',
   'design.continue': 'متابعة',

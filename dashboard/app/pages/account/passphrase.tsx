@@ -31,6 +31,7 @@ export function Page() {
   );
 }
 
+/** `onDone`: where the way goes on, with a new one or without. */
 export function NewPassphrase(props: { name: string; onDone?: () => void }) {
   const [values, setValues] = useState<NewAccount>({ name: props.name, passphrase: '', again: '' });
   const [problems, setProblems] = useState<readonly Problem[]>([]);
@@ -68,6 +69,11 @@ export function NewPassphrase(props: { name: string; onDone?: () => void }) {
         <Button type="submit" isBusy={change.isRunning}>
           {t('account.passphrase.action')}
         </Button>
+        {props.onDone === undefined ? null : (
+          <Button kind="quiet" onClick={props.onDone}>
+            {t('public.recover.later')}
+          </Button>
+        )}
       </div>
     </Form>
   );

@@ -1,5 +1,4 @@
-import { useState } from 'preact/hooks';
-import { Button, TextField } from '../../design/index.ts';
+import { TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { status } from '../../state/network.ts';
 import { t } from '../../words/translate.ts';
@@ -20,8 +19,6 @@ export function PassphraseFields(props: {
   nameHint?: string;
 }) {
   const { values, set, problems, nameHint } = props;
-  const [isShown, setShown] = useState(false);
-  const type = isShown ? 'text' : 'password';
   return (
     <>
       <TextField
@@ -38,7 +35,7 @@ export function PassphraseFields(props: {
         name="new-passphrase"
         label={t('public.sign-in.passphrase')}
         hint={t('public.passphrase.hint')}
-        type={type}
+        type="password"
         value={values.passphrase}
         onInput={(passphrase) => set({ passphrase })}
         autocomplete="new-password"
@@ -48,16 +45,13 @@ export function PassphraseFields(props: {
       <TextField
         name="again"
         label={t('public.passphrase.again')}
-        type={type}
+        type="password"
         value={values.again}
         onInput={(again) => set({ again })}
         autocomplete="new-password"
         problems={problems}
         lengthMax={256}
       />
-      <Button kind="quiet" onClick={() => setShown(!isShown)}>
-        {t(isShown ? 'public.passphrase.hide' : 'public.passphrase.show')}
-      </Button>
     </>
   );
 }

@@ -27,11 +27,6 @@ export function Page() {
       <Outcome>
         <Frame title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
           <NewPassphrase name="" onDone={() => arrive(entry)} />
-          <p>
-            <Button kind="quiet" onClick={() => arrive(entry)}>
-              {t('public.recover.later')}
-            </Button>
-          </p>
         </Frame>
       </Outcome>
     );

@@ -3,8 +3,6 @@ import type { pageWords as en } from './en-pages.ts';
 
 export const pageWords: Translation<typeof en> = {
   'public.passphrase.hint': '12 حرفا على الأقل. الأفضل عدة كلمات لا يجمعها سواك.',
-  'public.passphrase.show': 'أظهر عبارة المرور',
-  'public.passphrase.hide': 'أخف عبارة المرور',
   'public.passphrase.again': 'عبارة المرور مرة أخرى',
   'public.passphrase.chosen': 'اختيرت ولا تُعرض',
   'public.passphrase.short': 'تحتاج عبارة المرور إلى 12 حرفا على الأقل',

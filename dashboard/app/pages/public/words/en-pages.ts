@@ -2,8 +2,6 @@
 export const pageWords = {
   'public.passphrase.hint':
     'At least 12 characters. Several words that only you would put together are best.',
-  'public.passphrase.show': 'Show the passphrase',
-  'public.passphrase.hide': 'Hide the passphrase',
   'public.passphrase.again': 'Passphrase once more',
   'public.passphrase.chosen': 'chosen, not shown',
   'public.passphrase.short': 'The passphrase needs at least 12 characters',
