@@ -9,10 +9,12 @@ import { institutionWith } from './institutions.ts';
 export async function nameOf(client: PhrClient, person: Person, options: CallOptions): Promise<string> {
   const profile = await profileOf(client, person, options);
   if (profile === null) return '';
-  return person.role === 'patient'
-    ? `${profile.family.toUpperCase()}, ${profile.given}`
-    : `${profile.given} ${profile.family}`;
+  return person.role === 'patient' ? listedName(profile) : `${profile.given} ${profile.family}`;
 }
+
+/** `KELLER, Maria`: a patient everywhere, and everybody in a list that has patients too. */
+export const listedName = ({ family, given }: Pick<Profile, 'family' | 'given'>): string =>
+  `${family.trim().toUpperCase()}, ${given.trim()}`;
 
 /** Somebody as far as the reader may know them. Role and home describe who has no name here, as first administrators have none. */
 export interface Who {

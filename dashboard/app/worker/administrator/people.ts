@@ -4,7 +4,7 @@ import type { PersonRole, TransactionKind } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#node/client';
 import type { CallOptions, PhrClient, Profile } from '#node/client';
 import type { WorkerContext } from '../context.ts';
-import { idOf, institutionName, profileOf, whoAre } from '../directory.ts';
+import { idOf, institutionName, listedName, profileOf, whoAre } from '../directory.ts';
 import type { Who } from '../directory.ts';
 import { everyInstitution } from '../institutions.ts';
 import { fingerprintOf } from './fingerprint.ts';
@@ -59,6 +59,10 @@ export async function homeOf(
   return { id: self.home, name: institutionName(client, self.home) };
 }
 
+/** One form of name for all who stand in one list. */
+const listed = <T extends PersonLine>(line: T, profile: Profile | null): T =>
+  profile === null ? line : { ...line, name: listedName(profile) };
+
 /** Applications that wait at the reader's institution, oldest first. */
 export async function queue(context: WorkerContext): Promise<{ institution: string; people: Applicant[] }> {
   const { client } = context.signedIn();
@@ -67,7 +71,8 @@ export async function queue(context: WorkerContext): Promise<{ institution: stri
   const waiting = await client.people.waiting(home.id, options);
   const people = await mapConcurrently(waiting, async (person) => {
     const timeMs = await appliedAtMs(client, person, options);
-    return await applicantLine(client, { ...person, timeMs }, options);
+    const line = await applicantLine(client, { ...person, timeMs }, options);
+    return listed(line, line.profile);
   });
   return {
     institution: home.name,
@@ -89,7 +94,9 @@ export async function people(
   const roles = role === '' ? PERSON_ROLES : [role];
   const newest = limit === null ? options : { ...options, limit };
   const { people: ours, older } = await peopleAt(client, [home.id], roles, newest);
-  const lines = await mapConcurrently(ours, (one) => personLine(client, one, options));
+  const lines = await mapConcurrently(ours, async (one) =>
+    listed(await personLine(client, one, options), await profileOf(client, one, options)),
+  );
   return { institution: home.name, people: lines, older };
 }
 

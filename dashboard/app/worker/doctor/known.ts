@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
 import { mapConcurrently } from '#node/client';
 import type { PhrClient } from '#node/client';
-import { institutionName } from '../directory.ts';
+import { institutionName, listedName } from '../directory.ts';
 import { keepView, lastView } from '../last-view.ts';
 import { personOrNothing } from '../record/person.ts';
 import type { PersonView } from '../record/person.ts';
@@ -97,7 +97,7 @@ export async function findPatient(
   const names = unchecked.map(({ institution }) => institutionName(client, institution));
   const known = searched.get(client) ?? new Map<string, PersonView>();
   searched.set(client, known);
-  const name = `${input.family.trim().toUpperCase()}, ${input.given.trim()}`;
+  const name = listedName(input);
   for (const { id } of found.flat()) known.set(id, { name, born: input.birthDate });
   return { found: found.flat(), unchecked: [...new Set(names)] };
 }
