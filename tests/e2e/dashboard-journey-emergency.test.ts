@@ -4,7 +4,7 @@ import type { PhrClient } from '#node/client';
 import { objections } from './dashboard-world.ts';
 import { idOf, MovedTime } from './journey-clock.ts';
 import { arrive, enter, PASSPHRASE, press } from './journey-steps.ts';
-import { activate, tick, type } from './keyboard.ts';
+import { activate, keyboardOf, tick, type } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** Night: a patient of north lies unconscious at east, and the node of west is dead. */
@@ -59,6 +59,7 @@ describe('an emergency at night, with one node dead', () => {
     await tick(page.getByLabel(say('clinical.purpose.BTG')));
     await type(page.getByLabel(say('doctor.emergency.text')), REASON);
     await press(page, say('design.continue'));
+    await keyboardOf(page).hear('Maria Keller');
     await type(page.getByLabel(say('account.confirm.passphrase')), `${PASSPHRASE}!`);
     await press(page, say('account.mail.confirm'));
     await page

@@ -1,21 +1,27 @@
 import { useState } from 'preact/hooks';
 import {
   Button,
+  Data,
   ErrorSummary,
   Notice,
+  Outcome as Focused,
   Panel,
   RadiosField,
   SelectField,
+  Summary,
   TextArea,
 } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
+import type { PersonView } from '../../worker/record/person.ts';
 import { purposeName } from '../../words/clinical/names.ts';
+import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 import { useWraps } from '../account/account-name.ts';
 import { Confirm } from '../account/confirm.tsx';
 import { PatientChoice } from './patient-choice.tsx';
+import { personText } from '../parts/names.ts';
 import { Outcome } from '../parts/outcome.tsx';
 
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
@@ -38,7 +44,8 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
     text: '',
     hours: '4',
   }));
-  const [isChecked, setChecked] = useState(false);
+  /** Whom it is about, once the answers are checked. */
+  const [about, setAbout] = useState<string>();
   const account = useWraps();
   const ask = useAction('doctor.request-emergency');
   const { reason, hours } = values;
@@ -49,16 +56,19 @@ export function EmergencyForm({ onAsked }: { onAsked: (height: number) => void }
   };
   return (
     <Panel title={t('doctor.emergency.form')}>
-      {isChecked ? (
+      {about !== undefined ? (
         <>
-          <Confirm name={account.name} why={t('doctor.emergency.confirm')} onConfirmed={() => void run()} />
+          <Focused>
+            <Summary rows={[{ label: t('doctor.column.patient'), value: <Data>{about}</Data> }]} />
+            <Confirm name={account.name} why={t('doctor.emergency.confirm')} onConfirmed={() => void run()} />
+          </Focused>
           <Outcome of={ask} working={t('doctor.emergency.working')} />
-          <Button kind="quiet" onClick={() => setChecked(false)}>
+          <Button kind="quiet" onClick={() => setAbout(undefined)}>
             {t('design.back')}
           </Button>
         </>
       ) : (
-        <Questions values={values} onChange={setValues} onChecked={() => setChecked(true)} />
+        <Questions values={values} onChange={setValues} onChecked={setAbout} />
       )}
     </Panel>
   );
@@ -72,8 +82,13 @@ function problemsOf({ patient, reason, text }: Values): Problem[] {
   ];
 }
 
-function Questions(props: { values: Values; onChange: (values: Values) => void; onChecked: () => void }) {
-  const { values, onChange } = props;
+interface Asked {
+  values: Values;
+  onChange: (values: Values) => void;
+  onChecked: (about: string) => void;
+}
+
+function Questions({ values, onChange, onChecked }: Asked) {
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [isAbsent, setAbsent] = useState(false);
   const look = useAction('doctor.emergency-place');
@@ -90,7 +105,7 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
     if (found.length > 0) return;
     // Without a deposit there is nothing that could be opened: said before anybody is asked to vouch.
     const place = await look.run({ patient: values.patient });
-    if (place?.isShared === true) props.onChecked();
+    if (place?.isShared === true) onChecked(aboutText(place.person, values));
     setAbsent(place?.isShared === false);
   };
   return (
@@ -146,3 +161,11 @@ function Questions(props: { values: Values; onChange: (values: Values) => void; 
 
 const reasonText = (reason: (typeof REASONS)[number]): string =>
   reason === 'DISASTER' ? t('doctor.emergency.reason.disaster') : purposeName(reason);
+
+/** As the request will name her. */
+function aboutText(known: PersonView | undefined, typed: Values): string {
+  const { name, born } = known ?? { name: typed.name.trim(), born: '' };
+  return [personText(name, typed.patient), ...(born === '' ? [] : [said({ date: born })])].join(
+    t('design.comma'),
+  );
+}

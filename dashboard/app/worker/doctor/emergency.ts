@@ -24,6 +24,8 @@ export interface EmergencyPlace {
   isShared: boolean;
   threshold: number;
   institutions: number;
+  /** Who it is, where this doctor knows. */
+  person: PersonView | undefined;
 }
 
 /** The emergency accesses that this doctor asked for, and those to patients that she is in charge of. */
@@ -60,8 +62,12 @@ export async function emergencyPlace(
   input: { patient: string },
 ): Promise<EmergencyPlace> {
   const { client } = context.signedIn();
-  const deposit = await client.emergencies.deposit(idOf(input.patient), { signal: context.signal });
+  const [deposit, person] = await Promise.all([
+    client.emergencies.deposit(idOf(input.patient), { signal: context.signal }),
+    knownAs(context, input.patient),
+  ]);
   return {
+    person,
     isShared: deposit !== undefined && deposit.endedHeight === null,
     threshold: deposit?.threshold ?? 0,
     institutions: institutionsOf(client).length,
