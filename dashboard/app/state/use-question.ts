@@ -6,6 +6,8 @@ export interface Asking<T> {
   ask: (about: T) => void;
   /** Of the last thing that was done. */
   height: number | undefined;
+  /** What it was done to: the list may take seconds to say so. */
+  changed: readonly T[];
   onClose: () => void;
   onDone: (done: { height: number }) => void;
 }
@@ -14,13 +16,16 @@ export interface Asking<T> {
 export function useQuestion<T>(reload: () => void): Asking<T> {
   const [asked, setAsked] = useState<T>();
   const [height, setHeight] = useState<number>();
+  const [changed, setChanged] = useState<readonly T[]>([]);
   return {
     asked,
     ask: setAsked,
     height,
+    changed,
     onClose: () => setAsked(undefined),
     onDone: (done) => {
       setAsked(undefined);
+      if (asked !== undefined) setChanged([...changed, asked]);
       setHeight(done.height);
       reload();
     },

@@ -1,9 +1,6 @@
-import { useState } from 'preact/hooks';
-import { Button, Dialog, Failure, Form, TextArea } from '../../design/index.ts';
-import type { Problem } from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
+import { Question } from '../parts/question.tsx';
 
 /** Suspending takes effect within a block; reinstating a doctor takes two voices. */
 export function StandingDialog(props: {
@@ -13,49 +10,25 @@ export function StandingDialog(props: {
   onDone: (height: number) => void;
 }) {
   const { detail, asked, onClose, onDone } = props;
-  const [reason, setReason] = useState('');
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const act = useAction('administrator.decide');
   if (asked === undefined) return null;
-  const submit = (): void => {
-    const found =
-      asked === 'suspend' && reason.trim() === ''
-        ? [{ field: 'standing-reason', text: t('administrator.decide.reason.missing') }]
-        : [];
-    setProblems(found);
-    if (found.length > 0) return;
-    void act.run({ id: detail.id, decision: asked, reason }).then((done) => {
-      if (done !== undefined) onDone(done.height);
-    });
-  };
-  const isDual = asked === 'reinstate' && detail.needed > 1;
+  const isSuspending = asked === 'suspend';
   return (
-    <Dialog
-      isOpen
+    <Question
       title={t(`administrator.standing.${asked}.title`)}
+      call="administrator.decide"
+      input={{ id: detail.id, decision: asked, reason: '' }}
+      action={t(`administrator.standing.${asked}`)}
+      kind={isSuspending ? 'danger' : 'primary'}
+      reason={{
+        label: t('administrator.decide.reason'),
+        hint: t('administrator.decide.reason.hint'),
+        missing: isSuspending ? t('administrator.decide.reason.missing') : undefined,
+      }}
       onClose={onClose}
-      closeLabel={t('design.cancel')}
+      onDone={({ height }) => onDone(height)}
     >
       <p>{t(`administrator.standing.${asked}.text`)}</p>
-      {isDual ? <p>{t('administrator.standing.reinstate.dual')}</p> : null}
-      <Form onSubmit={submit}>
-        <TextArea
-          name="standing-reason"
-          label={t('administrator.decide.reason')}
-          hint={t('administrator.decide.reason.hint')}
-          isOptional={asked === 'reinstate'}
-          value={reason}
-          onInput={setReason}
-          problems={problems}
-          lengthMax={1000}
-        />
-        <Failure error={act.error} />
-        <div class="actions">
-          <Button type="submit" kind={asked === 'suspend' ? 'danger' : 'primary'} isBusy={act.isRunning}>
-            {t(`administrator.standing.${asked}`)}
-          </Button>
-        </div>
-      </Form>
-    </Dialog>
+      {!isSuspending && detail.needed > 1 ? <p>{t('administrator.standing.reinstate.dual')}</p> : null}
+    </Question>
   );
 }

@@ -7,7 +7,7 @@ import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { personText } from '../parts/names.ts';
 import { useQuestion } from '../../state/use-question.ts';
-import { TakeBack } from '../parts/take-back.tsx';
+import { runningAndPast, TakeBack } from '../parts/take-back.tsx';
 import { Answers, useUnread } from '../contact/advice.tsx';
 import type { Unread } from '../contact/advice.tsx';
 
@@ -15,7 +15,7 @@ import type { Unread } from '../contact/advice.tsx';
 export function Page() {
   const state = useCall('doctor.delegations', undefined);
   const unread = useUnread();
-  const { asked, ask, height, ...answer } = useQuestion<Delegation>(state.reload);
+  const { asked, ask, height, changed, ...answer } = useQuestion<Delegation>(state.reload);
   return (
     <Frame
       title={t('doctor.delegations.title')}
@@ -29,8 +29,9 @@ export function Page() {
     >
       <Agreed height={height} what={t('sharing.revoked')} />
       <Ready state={state}>
-        {(all) =>
-          all.length === 0 ? (
+        {(all) => {
+          const [running, past] = runningAndPast(all, changed);
+          return all.length === 0 ? (
             <Empty title={t('doctor.delegations.none')}>
               <p>{t('doctor.delegations.none.text')}</p>
             </Empty>
@@ -38,18 +39,14 @@ export function Page() {
             <>
               <List
                 title={t('doctor.delegations.running')}
-                delegations={all.filter((one) => one.state === 'running')}
+                delegations={running}
                 unread={unread}
                 onEnd={ask}
               />
-              <List
-                title={t('doctor.delegations.past')}
-                delegations={all.filter((one) => one.state !== 'running')}
-                unread={unread}
-              />
+              <List title={t('doctor.delegations.past')} delegations={past} unread={unread} />
             </>
-          )
-        }
+          );
+        }}
       </Ready>
       {asked === undefined ? null : (
         <TakeBack

@@ -1,19 +1,6 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import {
-  Agreed,
-  Button,
-  Data,
-  Dialog,
-  Link,
-  Page as Frame,
-  Panel,
-  Summary,
-  Tag,
-  TextArea,
-  Time,
-} from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Agreed, Button, Data, Link, Page as Frame, Panel, Summary, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorRequest } from '../../worker/doctor/requests.ts';
 import { t } from '../../words/translate.ts';
@@ -23,8 +10,7 @@ import { Ready } from '../parts/ready.tsx';
 import { statusText } from '../parts/request-status.ts';
 import { personText } from '../parts/names.ts';
 import { useQuestion } from '../../state/use-question.ts';
-import type { Asking } from '../../state/use-question.ts';
-import { Outcome } from '../parts/outcome.tsx';
+import { Question } from '../parts/question.tsx';
 
 /** What others ask of this doctor, and what she asked of others. */
 export function Page() {
@@ -61,7 +47,20 @@ export function Page() {
           </>
         )}
       </Ready>
-      {asked === undefined ? null : <Refuse request={asked} {...answer} />}
+      {asked === undefined ? null : (
+        <Question
+          title={t('doctor.requests.refuse.title')}
+          call="doctor.refuse-request"
+          input={{ id: asked.id, reason: '' }}
+          action={t('sharing.request.refuse')}
+          reason={{
+            label: t('sharing.request.reason'),
+            hint: t('sharing.request.reason.hint'),
+            missing: t('sharing.request.reason.wrong'),
+          }}
+          {...answer}
+        />
+      )}
     </Frame>
   );
 }
@@ -98,7 +97,7 @@ function Line({
 }) {
   const { other, otherName, otherHome, patient, patientName, status, timeMs, message, reason, grant } =
     request;
-  const about = patientName || t('doctor.requests.unnamed');
+  const about = patientName || t('doctor.requests.unnamed', { id: patient.slice(0, 8) });
   const tone = Object.hasOwn(TONES, status) ? TONES[status as keyof typeof TONES] : 'plain';
   return (
     <li>
@@ -149,41 +148,5 @@ function Line({
         </div>
       ) : null}
     </li>
-  );
-}
-
-function Refuse(props: Pick<Asking<never>, 'onClose' | 'onDone'> & { request: DoctorRequest }) {
-  const [reason, setReason] = useState('');
-  const [isMissing, setMissing] = useState(false);
-  const refuse = useAction('doctor.refuse-request');
-  const run = async (): Promise<void> => {
-    setMissing(reason.trim() === '');
-    if (reason.trim() === '') return;
-    const done = await refuse.run({ id: props.request.id, reason });
-    if (done !== undefined) props.onDone(done);
-  };
-  return (
-    <Dialog
-      title={t('doctor.requests.refuse.title')}
-      isOpen
-      onClose={props.onClose}
-      closeLabel={t('design.cancel')}
-    >
-      <TextArea
-        name="reason"
-        label={t('sharing.request.reason')}
-        hint={t('sharing.request.reason.hint')}
-        value={reason}
-        onInput={setReason}
-        lengthMax={1000}
-        problems={isMissing ? [{ field: 'reason', text: t('sharing.request.reason.wrong') }] : []}
-      />
-      <Outcome of={refuse} />
-      <div class="actions">
-        <Button kind="danger" isBusy={refuse.isRunning} onClick={() => void run()}>
-          {t('sharing.request.refuse')}
-        </Button>
-      </div>
-    </Dialog>
   );
 }

@@ -1,5 +1,6 @@
 import type { Asking } from '../../state/use-question.ts';
 import type { InputOf } from '../../worker/calls.ts';
+import type { GivenShare } from '../../worker/record/shares.ts';
 import { t } from '../../words/translate.ts';
 import { Question } from './question.tsx';
 
@@ -20,4 +21,12 @@ export function TakeBack<N extends 'patient.revoke' | 'doctor.revoke'>({
       </p>
     </Question>
   );
+}
+
+/** Those that run and those that do not; `ended`: taken back on this page, which the list may not say yet. */
+export function runningAndPast<T extends GivenShare>(shares: readonly T[], ended: readonly T[]): [T[], T[]] {
+  const all = shares.map((one) =>
+    ended.some(({ id }) => id === one.id) ? { ...one, state: 'revoked' } : one,
+  );
+  return [all.filter(({ state }) => state === 'running'), all.filter(({ state }) => state !== 'running')];
 }

@@ -28,9 +28,7 @@ export function Page() {
       </Notice>
       <Panel>
         {download.isRunning ? <Progress step={undefined} label={label} /> : null}
-        {download.error === undefined ? null : (
-          <Failure error={download.error} onRetry={() => void start()} />
-        )}
+        <Failure error={download.error} onRetry={() => void start()} />
         {made === undefined ? (
           <div class="actions">
             <Button isBusy={download.isRunning} onClick={() => void start()}>

@@ -79,7 +79,7 @@ function Choice({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
         </p>
       ) : null}
       {running === undefined ? null : <Progress step={running.step} label={t('design.commit.waiting')} />}
-      {error === undefined ? null : <Failure error={error} />}
+      <Failure error={error} />
       <Agreed height={height} />
       <div class="actions">
         {/* Who is reading now reads with what was prepared before. */}

@@ -4,7 +4,6 @@ import {
   Button,
   CommitLine,
   Data,
-  Dialog,
   Link,
   Notice,
   Page as Frame,
@@ -18,6 +17,7 @@ import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { personText } from '../parts/names.ts';
+import { Question } from '../parts/question.tsx';
 import { Outcome } from '../parts/outcome.tsx';
 
 type Done = (height: number | null) => void;
@@ -171,13 +171,6 @@ function Deposit({ onDone }: { onDone: Done }) {
 /** The last way: what lies there is given up. */
 function StartAnew({ onDone }: { onDone: Done }) {
   const [isAsked, setAsked] = useState(false);
-  const start = useAction('patient.start-anew');
-  const run = async (): Promise<void> => {
-    const done = await start.run(undefined);
-    if (done === undefined) return;
-    setAsked(false);
-    onDone(done.height);
-  };
   return (
     <Panel title={t('sealed.anew')}>
       <p>{t('sealed.anew.text')}</p>
@@ -186,18 +179,21 @@ function StartAnew({ onDone }: { onDone: Done }) {
           {t('sealed.anew.action')}
         </Button>
       </div>
-      <Dialog
-        isOpen={isAsked}
-        title={t('sealed.anew.title')}
-        onClose={() => setAsked(false)}
-        closeLabel={t('design.cancel')}
-      >
-        <p>{t('sealed.anew.final')}</p>
-        <Outcome of={start} working={t('sealed.working')} />
-        <Button kind="danger" isBusy={start.isRunning} onClick={() => void run()}>
-          {t('sealed.anew.action')}
-        </Button>
-      </Dialog>
+      {isAsked ? (
+        <Question
+          title={t('sealed.anew.title')}
+          call="patient.start-anew"
+          input={undefined}
+          action={t('sealed.anew.action')}
+          onClose={() => setAsked(false)}
+          onDone={({ height }) => {
+            setAsked(false);
+            onDone(height);
+          }}
+        >
+          <p>{t('sealed.anew.final')}</p>
+        </Question>
+      ) : null}
     </Panel>
   );
 }

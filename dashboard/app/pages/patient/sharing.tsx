@@ -9,7 +9,7 @@ import { Ready } from '../parts/ready.tsx';
 import { periodText } from '../parts/share-period.ts';
 import { useQuestion } from '../../state/use-question.ts';
 import { studyRow } from '../parts/study-row.tsx';
-import { TakeBack } from '../parts/take-back.tsx';
+import { runningAndPast, TakeBack } from '../parts/take-back.tsx';
 import { personText } from '../parts/names.ts';
 import { Answers, useUnread } from '../contact/advice.tsx';
 import type { Unread } from '../contact/advice.tsx';
@@ -17,7 +17,7 @@ import type { Unread } from '../contact/advice.tsx';
 export function Page() {
   const state = useCall('patient.grants', undefined);
   const unread = useUnread();
-  const { asked, ask, height, ...answer } = useQuestion<GrantLine>(state.reload);
+  const { asked, ask, height, changed, ...answer } = useQuestion<GrantLine>(state.reload);
   const actions = (
     <Link to="/patient/sharing/new" kind="primary">
       {t('patient.sharing.new')}
@@ -27,22 +27,21 @@ export function Page() {
     <Frame title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
       <Agreed height={height} what={t('sharing.revoked')} />
       <Ready state={state}>
-        {(grants) => (
-          <>
-            <Group
-              title={t('patient.sharing.running')}
-              grants={grants.filter(({ state: is }) => is === 'running')}
-              unread={unread}
-              onRevoke={ask}
-              isFirst
-            />
-            <Group
-              title={t('patient.sharing.former')}
-              grants={grants.filter(({ state: is }) => is !== 'running')}
-              unread={unread}
-            />
-          </>
-        )}
+        {(grants) => {
+          const [running, past] = runningAndPast(grants, changed);
+          return (
+            <>
+              <Group
+                title={t('patient.sharing.running')}
+                grants={running}
+                unread={unread}
+                onRevoke={ask}
+                isFirst
+              />
+              <Group title={t('patient.sharing.former')} grants={past} unread={unread} />
+            </>
+          );
+        }}
       </Ready>
       {asked === undefined ? null : (
         <TakeBack

@@ -69,7 +69,7 @@ function UploadLine({ upload }: { upload: Upload }) {
       {step?.holders === undefined || step.institutions === undefined ? null : (
         <p class="soft">{t('design.commit.stored', { stored: step.holders, total: step.institutions })}</p>
       )}
-      {error === undefined ? null : <Failure error={error} />}
+      <Failure error={error} />
       {state === 'left' ? <ChooseAgain upload={upload} /> : null}
       <Acts upload={upload} />
     </Panel>
