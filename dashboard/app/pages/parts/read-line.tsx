@@ -6,10 +6,6 @@ import { t } from '../../words/translate.ts';
 /** Of a letter, a list has the beginning; its page has all. */
 const LINE_LENGTH_MAX = 200;
 const LETTERS: ReadonlySet<string> = new Set(['Communication', 'DocumentReference']);
-const PROSE_LENGTH = 80;
-
-/** A value is read at a glance; a letter is read line by line. */
-export const foundClass = (found: string): string => (found.length > PROSE_LENGTH ? 'prose' : 'vital-value');
 
 /** A resource in a list: what it is, what was found, and whether it counts. `href`: its page. */
 export function ReadLine({ read, href }: { read: ReadView; href?: string }) {

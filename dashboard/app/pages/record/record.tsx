@@ -27,7 +27,7 @@ import { categoryName } from '../../words/clinical/names.ts';
 import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 import { Course } from '../parts/course.tsx';
-import { foundClass, headText, Marks } from '../parts/read-line.tsx';
+import { headText, Marks } from '../parts/read-line.tsx';
 import { RecordActs } from '../parts/record-acts.tsx';
 import { personText } from '../parts/names.ts';
 import { BackLink } from './back-link.tsx';
@@ -106,13 +106,18 @@ function Contents({ summary }: { summary: SummaryView }) {
   return sheet;
 }
 
+/** Whose value is a finding or a dose; that of others is what stands beside them, as the note of an appointment does. */
+const HAS_FINDING = /^(Observation|AllergyIntolerance|Medication)/;
+/** A value is read at a glance; a letter is read line by line. */
+const GLANCE_LENGTH_MAX = 80;
+
 /** What was found, large enough for who has a second. */
 function Finding({ read }: { read: ReadView }) {
   const value = said(read.value);
   return (
     <div class={read.struck === null ? 'finding' : 'finding is-struck'}>
       {value === '' ? null : (
-        <p class={foundClass(value)}>
+        <p class={HAS_FINDING.test(read.type) && value.length <= GLANCE_LENGTH_MAX ? 'vital-value' : 'prose'}>
           <Data>{value}</Data>
         </p>
       )}
