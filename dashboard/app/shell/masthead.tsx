@@ -23,14 +23,16 @@ export function Masthead() {
           )}
         </span>
       </a>
-      {node?.devnet === true ? <Tag tone="halt">{t('shell.devnet')}</Tag> : null}
-      <div class="masthead-end">
+      <div class="masthead-middle">
+        {node?.devnet === true ? <Tag tone="halt">{t('shell.devnet')}</Tag> : null}
         {now.kind === 'signed-in' ? (
-          <p class="signed-in">
+          <p class="signed-in no-print">
             <span class="hidden">{t('shell.signed-in-as')} </span>
             <Data>{now.person.name}</Data> <Tag>{t(`shell.role.${now.person.role}`)}</Tag>
           </p>
         ) : null}
+      </div>
+      <div class="masthead-end">
         <LanguageChoice />
         {now.kind === 'signed-in' ? <SignOut /> : null}
       </div>
