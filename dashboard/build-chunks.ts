@@ -55,9 +55,13 @@ export interface Lot {
 /** What stands first, what a sign-in brings, and what reads a record: fetched by everybody who gets that far. */
 const PAGE_LOTS = {
   shell: ['dashboard/app/main.tsx', 'dashboard/app/pages/public/start.tsx'],
-  home: ['dashboard/app/pages/patient/home.tsx', 'dashboard/app/words/clinical/en.ts'],
+  home: ['dashboard/app/pages/patient/home.tsx', 'dashboard/app/words/clinical/en-home.ts'],
   /** What every page of a record shows, and the patient's home when it stands. */
-  record: ['dashboard/app/pages/patient/home-record.tsx', 'dashboard/app/words/reading/en.ts'],
+  record: [
+    'dashboard/app/pages/patient/home-record.tsx',
+    'dashboard/app/words/reading/en.ts',
+    'dashboard/app/state/follow-waiting.ts',
+  ],
   doctor: ['dashboard/app/pages/doctor/home.tsx', 'dashboard/app/pages/doctor/words/en.ts'],
 };
 const WORKER_LOTS = {
@@ -77,8 +81,16 @@ const WORKER_LOTS = {
   ],
   /** What finds it on the device. */
   search: ['node/client/search/search-device.ts'],
-  /** What turns it into what a person reads. */
-  reading: ['dashboard/app/worker/record/reading.ts'],
+  /** What turns it into what a person reads, and counts what nobody has read. */
+  reading: [
+    'dashboard/app/worker/record/calls.ts',
+    'dashboard/app/worker/record/holds.ts',
+    'dashboard/app/worker/contact/calls.ts',
+    'dashboard/app/worker/contact/appointments.ts',
+    'dashboard/app/worker/contact/unread.ts',
+    'dashboard/app/worker/contact/advice.ts',
+    'node/client/sharing/advice.ts',
+  ],
   /** Who waits for a doctor, and what is new. */
   doctor: [
     'dashboard/app/worker/doctor/calls.ts',

@@ -49,8 +49,6 @@ async function windowOf(browser: Browser, account: SeededAccount, isSignedIn: bo
   // No pointer, which would stay on some link.
   await page.keyboard.press('Enter');
   await page.waitForURL(`**/${account.role}`, { timeout: SETTLED_TIMEOUT_MS });
-  // The counts of the menu come with the first click.
-  await page.locator('body').dispatchEvent('click');
   return page;
 }
 

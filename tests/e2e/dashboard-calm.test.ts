@@ -77,7 +77,7 @@ describe('what a browser loads', () => {
     const patient = all.maria.keys.id;
     await all.alice.sharing.requestAccess({ patient, to: patient });
     await signIn(page, 'maria', PASSPHRASE);
-    await page.getByText(say('clinical.latest.empty')).waitFor();
+    await page.getByText(say('clinical.ahead.none')).waitFor();
     // The worker and what it loads are among them, also what comes last.
     const path = new LoadPath();
     const filesOn = (way: readonly (keyof typeof STEPS)[]): string[] =>

@@ -245,7 +245,7 @@ describe('a doctor in charge', () => {
     await press(bob, say('contact.advice.send'));
     await bob.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await bob.waitForFunction(() => !document.title.startsWith('('));
-    await bob.getByRole('tab', { name: say('clinical.holds') }).click();
+    await bob.getByRole('tab', { name: say('record.holds') }).click();
     await bob.getByText(say('doctor.opened.details')).click();
     const saving = bob.waitForEvent('download');
     await bob.getByRole('button', { name: say('doctor.opened.receipt') }).click();

@@ -130,7 +130,7 @@ describe('from registration to the end of a delegation', () => {
     await press(asked, say('design.continue'));
     await press(asked, say('design.continue'));
     await asked.locator('.error-summary').waitFor();
-    await tick(asked.getByLabel(say('clinical.vitals')));
+    await tick(asked.getByLabel(say('clinical.category.vital-signs')));
     await press(asked, say('design.continue'));
     await press(asked, say('design.continue'));
     const answers = await asked.locator('dl.summary').innerText();

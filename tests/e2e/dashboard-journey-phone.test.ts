@@ -107,6 +107,7 @@ describe('a lost phone', () => {
     await press(page, say('account.passphrase.title'));
     await page.getByText(say('account.passphrase.changed')).waitFor();
     await press(page, say('design.continue'));
+    await activate(page.getByRole('link', { name: say('patient.home.records') }));
     await page.getByRole('link', { name: /Blood pressure\s*128\/82/ }).waitFor();
     await page.context().close();
   });
@@ -198,6 +199,7 @@ describe('a lost phone', () => {
     await press(of(owner), 'Look whether it was done');
     await of(owner).getByText(say('sealed.open')).waitFor();
     await activate(of(owner).getByRole('link', { name: say('sealed.home') }));
+    await activate(of(owner).getByRole('link', { name: say('patient.home.records') }));
     await of(owner)
       .getByRole('link', { name: /Blood pressure\s*128\/82/ })
       .waitFor();

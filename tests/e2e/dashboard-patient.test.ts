@@ -6,6 +6,7 @@ import { answerOf, readEnrolmentCode, verifyAudit } from '#node/client';
 import { go } from './dashboard-world.ts';
 import { openPatientWorld } from './dashboard-patient-world.ts';
 import type { PatientWorld } from './dashboard-patient-world.ts';
+import { keyboardOf, press } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** One red dot. */
@@ -36,26 +37,6 @@ async function open(path: string, title: string | RegExp): Promise<void> {
   await heading(title).waitFor();
 }
 
-/** Moves the focus with the keyboard alone until it is where it is wanted. */
-async function tabTo(
-  matches: (focused: { text: string; name: string; type: string }) => boolean,
-): Promise<void> {
-  for (let presses = 0; presses < 80; presses++) {
-    const focused = await page.evaluate(() => {
-      const element = document.activeElement;
-      const label = element instanceof HTMLInputElement ? (element.labels?.[0]?.textContent ?? '') : '';
-      return {
-        text: `${element?.textContent ?? ''}${label}`.trim(),
-        name: element?.getAttribute('name') ?? '',
-        type: element?.getAttribute('type') ?? '',
-      };
-    });
-    if (matches(focused)) return;
-    await page.keyboard.press('Tab');
-  }
-  throw new Error('the keyboard does not get there');
-}
-
 /** Notes whether each question and each list of problems of a wizard has the focus at the moment in which it shows. */
 async function watchFocus(): Promise<void> {
   await page.locator('form.steps').evaluate((form) => {
@@ -78,8 +59,8 @@ describe('the patient’s home', () => {
     await page.locator('.patient-name').waitFor();
     expect(await page.locator('.patient-name').innerText()).toBe('KELLER, Maria');
     await page.locator('.patient-banner', { hasText: /Allergies\s*no information/ }).waitFor();
-    await page.getByText(say('clinical.latest.empty')).waitFor();
-    expect(await page.locator('.proof-line').first().textContent()).toMatch(
+    await page.locator('nav a[href="/patient/doctors"] .count').waitFor();
+    expect(await page.locator('.proof-line').textContent()).toMatch(
       /Proven against block \d+, signed by [34] of 4/,
     );
   });
@@ -146,7 +127,7 @@ describe('adding', () => {
     await page.locator('.plot-canvas canvas').first().waitFor();
     await button('Show as table').first().click();
     expect(await page.getByRole('table').first().innerText()).toContain('128');
-    await open('/patient', 'Your health record');
+    await open('/patient/records', 'My record');
     await page.getByRole('link', { name: /Blood pressure\s*128\/83/ }).waitFor();
   });
 
@@ -225,24 +206,18 @@ describe('sharing', () => {
     await open('/patient/requests', 'Requests');
     await page.getByRole('link', { name: 'Bob Whitfield' }).click();
     await page.getByText('For your visit on Monday').waitFor();
-    await tabTo(({ text }) => text === 'Choose what to share');
-    await page.keyboard.press('Enter');
+    await keyboardOf(page).follow(say('sharing.request.approve'));
     await page.getByRole('heading', { name: say('sharing.new.who') }).waitFor();
     await watchFocus();
     // Who asked is chosen already; nothing else is.
-    await tabTo(({ text }) => text === 'Continue');
-    await page.keyboard.press('Enter');
+    await press(page, say('design.continue'));
     await page.getByRole('heading', { name: say('sharing.new.what') }).waitFor();
-    await tabTo(({ text }) => text === 'Continue');
-    await page.keyboard.press('Enter');
+    await press(page, say('design.continue'));
     await page.locator('.error-summary').getByText(say('sharing.new.what.wrong')).waitFor();
-    await tabTo(({ text, type }) => type === 'checkbox' && text === 'Vital signs');
-    await page.keyboard.press('Space');
-    await tabTo(({ text }) => text === 'Continue');
-    await page.keyboard.press('Enter');
+    await keyboardOf(page).choose(say('clinical.category.vital-signs'));
+    await press(page, say('design.continue'));
     await page.getByRole('heading', { name: say('sharing.new.why') }).waitFor();
-    await tabTo(({ text }) => text === 'Continue');
-    await page.keyboard.press('Enter');
+    await press(page, say('design.continue'));
     await page.getByRole('heading', { name: say('design.check-answers') }).waitFor();
     const answers = await page.locator('.summary').innerText();
     expect(answers).toMatch(/Bob Whitfield.*north/s);
@@ -254,8 +229,7 @@ describe('sharing', () => {
     // A key that is pressed as soon as something shows finds it: three questions, and what was missing of one.
     const noted = await page.locator('form.steps').evaluate((form) => form.ariaDescription);
     expect(noted).toBe('focused '.repeat(4));
-    await tabTo(({ text }) => text === 'Sign and share');
-    await page.keyboard.press('Enter');
+    await press(page, say('sharing.new.sign'));
     await page.getByText(say('patient.share.done'), { exact: true }).waitFor();
   });
 
@@ -276,7 +250,7 @@ describe('sharing', () => {
 
   it('takes it back, and says what that can not undo', async () => {
     await open('/patient/sharing', 'What I share');
-    await page.getByText(say('clinical.vitals')).first().waitFor();
+    await page.getByText(say('clinical.category.vital-signs')).first().waitFor();
     await button('Take back: Bob Whitfield').click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('What was read stays read').waitFor();
@@ -284,8 +258,12 @@ describe('sharing', () => {
     await page.keyboard.press('Enter');
     expect(await page.evaluate(() => document.activeElement?.id)).toBe('dialog-title');
     await dialog.getByRole('button', { name: say('sharing.revoke') }).click();
-    const ended = page.getByText(/^Taken back$/);
-    await ended.first().waitFor();
+    await page.getByText(say('design.commit.agreed')).waitFor();
+    expect(await page.getByRole('region', { name: say('patient.sharing.running') }).count()).toBe(0);
+    await page
+      .getByText(/^Taken back$/)
+      .first()
+      .waitFor();
     const [grant] = await all.bob.sharing.received();
     const search = all.bob.sharing.search({ grant: grant!.id, keywords: 'loinc:8867-4' });
     const opening = search.then(({ hits }) =>

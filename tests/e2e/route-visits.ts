@@ -35,6 +35,8 @@ const RESEARCHER = 'henrik-solberg';
 
 /** Of a share of vital signs: only there are its single records. */
 const TIMELINE_TAB = 1;
+/** Behind the laboratory, which the share leaves out. */
+const OWN_TIMELINE_TAB = 2;
 
 /** Everybody who visits a route. */
 export const VISITORS = [PATIENT, ASKED, GUARDIAN, DOCTOR, DELEGATE, ADMINISTRATOR, AUDITOR, RESEARCHER];
@@ -119,7 +121,7 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
   if (patient === undefined || asked === undefined || delegate === undefined || guardian === undefined)
     throw new Error('no window');
   const ward = await firstLink(guardian, '/patient/guardians', '/patient/wards/');
-  const record = await firstLink(patient, '/patient/records', '/patient/records/');
+  const record = await firstLink(patient, '/patient/records', '/patient/records/', OWN_TIMELINE_TAB);
   const grant = await firstLink(delegate, '/doctor/shared', '/doctor/shared/');
   return {
     record: record.split('/').at(-1) ?? '',

@@ -1,3 +1,4 @@
+import './copy-code.css';
 import { useState } from 'preact/hooks';
 import { t } from '../words/translate.ts';
 import { Button } from './button.tsx';

@@ -1,3 +1,4 @@
+import './qr-code.css';
 import { useEffect, useState } from 'preact/hooks';
 import { t } from '../words/translate.ts';
 

@@ -1,3 +1,4 @@
+import './summary.css';
 import type { ComponentChildren } from 'preact';
 
 export interface SummaryRow {

@@ -1,3 +1,4 @@
+import './table.css';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { t } from '../words/translate.ts';

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { RouterView } from '../router/view.tsx';
 import { followNetwork, refollowNetwork } from '../state/network.ts';
 import { session } from '../state/session.ts';
-import { call } from '../worker/call.ts';
+import { call, isAsking } from '../worker/call.ts';
 import { language, loadWords, t } from '../words/translate.ts';
 import { Away } from './away.tsx';
 import { Footer } from './footer.tsx';
@@ -15,8 +15,9 @@ import { PendingLines } from './pending-lines.tsx';
 import { RecoveryWarning } from './recovery-warning.tsx';
 import { watchPrinting } from './print-report.ts';
 
-/** The home pages begin sooner by themselves. */
-const COUNT_AFTER_MS = 30_000;
+/** The first page goes before the counts of the menu, for so many looks at most. */
+const LOOK_MS = 500;
+const LOOKS_MAX = 10;
 
 /** The node says that the session is over: blurred at once, and the worker wipes the keys. */
 function endSession(isClosed: boolean): void {
@@ -54,11 +55,13 @@ export function Shell() {
   useEffect(() => {
     if (person === undefined) return;
     refollowNetwork();
-    // What waits stands on the first page too: its count in the menu comes once she does something, or only looks on.
-    const count = (): void => void import('../state/follow-waiting.ts');
-    window.addEventListener('click', count, { once: true });
-    const timer = window.setTimeout(count, COUNT_AFTER_MS);
-    return () => window.clearTimeout(timer);
+    let looks = 0;
+    const timer = setInterval(() => {
+      if (isAsking() && ++looks < LOOKS_MAX) return;
+      clearInterval(timer);
+      void import('../state/follow-waiting.ts');
+    }, LOOK_MS);
+    return () => clearInterval(timer);
   }, [person]);
   useEffect(() => {
     // The menu speaks with the words of the role, which come when the role is known.

@@ -53,6 +53,8 @@ export const SECTIONS = {
     ar: () => import('../pages/auditor/words/ar.ts'),
   },
   clinical: { en: () => import('./clinical/en.ts'), ar: () => import('./clinical/ar.ts') },
+  /** Of `clinical`, what the patient's home needs. */
+  'clinical-home': { en: () => import('./clinical/en-home.ts'), ar: () => import('./clinical/ar-home.ts') },
   contact: {
     en: () => import('../pages/contact/words/en.ts'),
     ar: () => import('../pages/contact/words/ar.ts'),

@@ -44,6 +44,8 @@ export function call<N extends CallName>(
   return promise as Promise<OutputOf<N>>;
 }
 
+export const isAsking = (): boolean => waiting.size > 0;
+
 function send(message: ToWorker): void {
   worker ??= start();
   worker.postMessage(message);

@@ -24,7 +24,7 @@ const NONE = undefined;
 export const PAGES: readonly Page[] = [
   ['olga', 'patient.home', NONE, 60, 600],
   ['then', 'patient.waiting', NONE, 60, 5_500],
-  ['then', 'patient.vitals', NONE, 20, 160],
+  ['then', 'record.latest', OWN, 20, 160],
   ['then', 'record.newest', { ...OWN, count: 60 }, 20, 110],
   ['then', 'record.list', { ...OWN, count: 60 }, 30, 500],
   ['then', 'record.series', { ...OWN, code: '8867-4', months: 12 }, 20, 110],
@@ -44,7 +44,7 @@ export const PAGES: readonly Page[] = [
   ['then', 'patient.line', { position: 3 }, 30, 110],
   ['then', 'patient.institution', NONE, 10, 70],
   // Last of its session: it goes on to write her emergency summary anew.
-  ['then', 'patient.holds', NONE, 70, 4_400],
+  ['then', 'record.holds', OWN, 70, 4_400],
   ['olga', 'patient.recipients', NONE, 20, 90],
   ['olga', 'patient.requests', PAGE, 20, 180],
   ['olga', 'patient.doctors', NONE, 20, 90],

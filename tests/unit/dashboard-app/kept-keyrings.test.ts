@@ -6,7 +6,7 @@ import type { OpenedRecord, PhrClient } from '#node/client';
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
 import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
 import type { HoldsView } from '../../../dashboard/app/worker/record/holding.ts';
-import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
+import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import type { DoctorHome } from '../../../dashboard/app/worker/doctor/home.ts';
 import type { KeptKeyring } from '../../../dashboard/app/worker/kept/database.ts';
 import { dropKeyrings, keptKeyrings } from '../../../dashboard/app/worker/kept/keyrings.ts';
@@ -161,13 +161,13 @@ it('a patient’s key information is there at once while nothing has changed, an
     const client = browser(network, keys);
     const views: HoldsView[] = [];
     const context = {
-      signedIn: () => ({ client }),
+      signedIn: () => ({ client, person: { role: 'patient' } }),
       signal: new AbortController().signal,
       progress: () => undefined,
       part: (view: HoldsView) => views.push(view),
     } as unknown as WorkerContext;
     const before = network.requests.length;
-    views.push(await patientCalls['patient.holds'](context, undefined));
+    views.push(await recordCalls['record.holds'](context, { patient: '' }));
     const isRead = network.requests.slice(before).some(({ path }) => path === '/log');
     const allergies = ({ sections }: HoldsView): string => {
       const found = sections.find(({ section }) => section === 'allergies');

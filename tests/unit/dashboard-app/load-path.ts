@@ -34,7 +34,7 @@ export const STEPS = {
   patientHome: [
     'dashboard/app/pages/patient/home.tsx',
     'dashboard/app/pages/patient/words/en-home.ts',
-    'dashboard/app/words/clinical/en.ts',
+    'dashboard/app/words/clinical/en-home.ts',
     // Whether somebody recovers the account is asked at every sign-in.
     'dashboard/app/worker/account/application.ts',
     'dashboard/app/worker/patient/calls.ts',
@@ -47,12 +47,19 @@ export const STEPS = {
   homeRecord: [
     'dashboard/app/pages/patient/home-record.tsx',
     'dashboard/app/words/reading/en.ts',
-    'dashboard/app/worker/record/reading.ts',
+    'dashboard/app/worker/record/calls.ts',
+    'dashboard/app/worker/record/holds.ts',
+    'dashboard/app/worker/contact/calls.ts',
+    'dashboard/app/worker/contact/appointments.ts',
     'dashboard/app/worker/self.ts',
     'node/client/records/opening.ts',
     'node/client/records/records.ts',
     'node/client/keyring/keyring.ts',
-    'dashboard/app/worker/record/keep-summary.ts',
+    // What counts in the menu.
+    'dashboard/app/state/follow-waiting.ts',
+    'dashboard/app/worker/contact/unread.ts',
+    'dashboard/app/worker/contact/advice.ts',
+    'node/client/sharing/advice.ts',
   ],
   /** And what looks for records. */
   search: ['node/client/search/search-device.ts'],

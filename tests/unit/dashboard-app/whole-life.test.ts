@@ -57,7 +57,7 @@ const fileOf = (resources: readonly object[]): File => {
 let clinic: Clinic;
 let maria: WorkerContext;
 const allergiesIn = (banner: BannerView): string => bannerLines(banner, ENGLISH).at(-1) ?? '';
-const allergies = async () => allergiesIn((await patientCalls['patient.holds'](maria, undefined)).banner);
+const allergies = async () => allergiesIn((await recordCalls['record.holds'](maria, { patient: '' })).banner);
 const linesIn = (sections: readonly HoldingView[]): Record<string, string[]> =>
   Object.fromEntries(
     sections.map(({ section, lines }) => [section, lines.map(({ text }) => phraseText(text, ENGLISH))]),
@@ -196,7 +196,7 @@ describe('an entry of the key information by hand', () => {
     isNone: false,
   } as const;
   const listed = async () =>
-    linesIn((await patientCalls['patient.holds'](maria, undefined)).sections)['allergies']?.join('; ');
+    linesIn((await recordCalls['record.holds'](maria, { patient: '' })).sections)['allergies']?.join('; ');
 
   it('is written by the patient, corrected by her doctor, struck out again, and closed to others', async () => {
     const patient = toHex(clinic.maria.keys.id);
@@ -365,7 +365,7 @@ describe('what is opened for the key information', () => {
 });
 
 describe('a month with hundreds of results', () => {
-  it('is listed in part, and says how much is left', async () => {
+  it('is listed up to the end of a day, and says how much is left', async () => {
     const network = clinic.network;
     const nina = await admit(network, 'nina', 'patient');
     const results = Array.from({ length: 230 }, (_, i) => ({
@@ -373,7 +373,7 @@ describe('a month with hundreds of results', () => {
       status: 'final',
       category: [{ coding: [{ system: CATEGORY_SYSTEM, code: 'laboratory' }] }],
       code: { text: 'Glucose' },
-      effectiveDateTime: '2026-11-05T08:00:00Z',
+      effectiveDateTime: `2026-11-${10 + Math.floor(i / 23)}T08:00:00Z`,
       valueQuantity: { value: i, unit: 'mg/dL' },
     }));
     await nina.records.upload({ patient: nina.keys.id, records: results.map(prepared) });
@@ -386,7 +386,7 @@ describe('a month with hundreds of results', () => {
       expect(chart.results.map(({ value }) => phraseText(value, ENGLISH))).toEqual(['229 mg/dL']);
       return [chart.lines.length, chart.left];
     };
-    expect(await listed(60)).toEqual([200, 30]);
+    expect(await listed(60)).toEqual([207, 23]);
     expect(await listed(260)).toEqual([230, 0]);
   });
 });

@@ -12,7 +12,6 @@ import {
   Time,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { useFirstSign } from '../../state/use-first-sign.ts';
 import { waiting } from '../../state/waiting.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
 import type { WorkLine } from '../../worker/doctor/work-list.ts';
@@ -51,7 +50,6 @@ function Waiting({ view }: { view: DoctorHome }) {
   const { requests, shared, emergencies } = view;
   const messages = waiting.value['/doctor/messages'] ?? 0;
   const answers = waiting.value['/doctor/delegations'] ?? 0;
-  useFirstSign(() => void import('../../state/follow-waiting.ts'));
   const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
   return (
     <Panel title={t('doctor.home.waiting')}>

@@ -10,10 +10,10 @@ const inCare = pagesOf('patient', [...RECORD_WORDS, 'entry', 'ties']);
 
 export const patientRoutes: Route[] = [
   {
-    ...pagesOf('patient', ['clinical'])('', 'patient.home.title', () => import('./home.tsx'), 1),
+    ...pagesOf('patient', ['clinical-home'])('', 'patient.home.title', () => import('./home.tsx'), 1),
     section: 'patient-home',
   },
-  page('/records', 'patient.records.title', () => import('./timeline.tsx'), 2),
+  page('/records', 'patient.records.title', () => import('./record.tsx'), 2),
   written('/records/:id', 'record.title', record),
   page('/records/:id/node', 'record.node.title', nodeView),
   pagesOf('patient', ['sealed', 'patient'])('/sealed', 'sealed.title', () => import('./sealed.tsx')),
@@ -31,7 +31,7 @@ export const patientRoutes: Route[] = [
   page('/requests/:id', 'patient.request.title', () => import('./request.tsx')),
   page('/doctors', 'patient.doctors.title', () => import('./doctors.tsx'), 7),
   inCare('/guardians', 'patient.guardians.menu', () => import('./guardians.tsx'), 11),
-  inCare('/wards/:patient', 'record.title', () => import('./ward.tsx')),
+  inCare('/wards/:patient', 'record.title', () => import('./record.tsx')),
   inCare('/wards/:patient/records/:id', 'record.title', record),
   inCare('/wards/:patient/records/:id/node', 'record.node.title', nodeView),
   inCare('/wards/:patient/series/:code', 'record.series.title', series),

@@ -15,7 +15,7 @@ import { Listed, RecordList } from './record-list.tsx';
 import { RecordReady } from './record-ready.tsx';
 import { Vitals } from './vitals.tsx';
 
-/** Somebody's record, the same for her doctor, her guardian and a colleague with a share. */
+/** Somebody's record, the same for herself, her doctor, her guardian and a colleague with a share. */
 export function RecordChart(props: {
   place: Place;
   /** All that the reader may open, where that is not all. */
@@ -43,7 +43,7 @@ export function RecordChart(props: {
             <Tabs
               label={t('record.parts')}
               tabs={[
-                { id: 'holds', label: t('clinical.holds'), content: () => <Key {...{ place, holds }} /> },
+                { id: 'holds', label: t('record.holds'), content: () => <Key {...{ place, holds }} /> },
                 ...kind('laboratory'),
                 { id: 'timeline', label: t('record.timeline'), content: timeline },
                 ...kind('document'),

@@ -1,5 +1,5 @@
 import './record.css';
-import { Button, Loading, Notice, PatientBanner, ProofLine } from '../../design/index.ts';
+import { Button, Loading, ProofLine } from '../../design/index.ts';
 import type { Chart } from '../../worker/record/lines.ts';
 import { t } from '../../words/translate.ts';
 import { Days } from '../parts/days.tsx';
@@ -7,16 +7,6 @@ import { Results } from '../parts/results.tsx';
 
 /** Records of a list that are opened at first, and with each look further back. */
 export const LISTED = 60;
-
-/** Above a list; until the key information is there, that it is not. */
-export function ChartBanner({ chart: { banner } }: { chart: Chart }) {
-  if (banner !== null) return <PatientBanner banner={banner} />;
-  return (
-    <Notice>
-      <p>{t('record.list.newest')}</p>
-    </Notice>
-  );
-}
 
 /** `base`: where the pages of this record are. */
 export function Lines({ chart, base, onEarlier }: { chart: Chart; base: string; onEarlier: () => void }) {

@@ -7,31 +7,26 @@ import type { Chart } from '../../worker/record/lines.ts';
 import { t } from '../../words/translate.ts';
 import { CategoryField } from '../parts/category-field.tsx';
 import { Newest, useLongReading } from '../parts/newest.tsx';
-import { ChartBanner, Lines, LISTED } from './lines.tsx';
+import { Lines, LISTED } from './lines.tsx';
 import type { Place } from './place.ts';
 import { RecordReady } from './record-ready.tsx';
 
-interface ListProps {
-  place: Place;
-  /** Where the page does not say whose record it is. */
-  hasBanner?: boolean;
-}
-
 /** A record by kind and by words, newest first. `categories`: all that the reader may open; `isSearch`: nothing without words. */
-export function RecordList(
-  props: ListProps & { categories?: readonly string[] | undefined; isSearch?: boolean },
-) {
-  const { categories, isSearch = false, ...list } = props;
+export function RecordList(props: {
+  place: Place;
+  categories?: readonly string[] | undefined;
+  isSearch?: boolean;
+}) {
+  const { place, categories, isSearch = false } = props;
+  const [category, setCategory] = useState('');
   // A page that counted something leads here to see it.
-  const asked = new URLSearchParams(query.value);
-  const [category, setCategory] = useState(asked.get('category') ?? '');
-  const [words, setWords] = useState(asked.get('words') ?? '');
+  const [words, setWords] = useState(new URLSearchParams(query.value).get('words') ?? '');
   const [typed, setTyped] = useState(words);
   const search = (event: SubmitEvent): void => {
     event.preventDefault();
     setWords(typed.trim());
   };
-  const { reader } = list.place;
+  const { reader } = place;
   return (
     <div class="stack">
       <form class="filter no-print" role="search" onSubmit={search}>
@@ -57,15 +52,15 @@ export function RecordList(
         </details>
       ) : null}
       {isSearch && words + category === '' ? null : (
-        <Listed key={`${category} ${words}`} {...list} category={category} words={words} />
+        <Listed key={`${category} ${words}`} place={place} category={category} words={words} />
       )}
     </div>
   );
 }
 
 /** `category`: empty for all. */
-export function Listed(props: ListProps & { category: string; words?: string }) {
-  const { place, hasBanner = false, category, words = '' } = props;
+export function Listed(props: { place: Place; category: string; words?: string }) {
+  const { place, category, words = '' } = props;
   const [count, setCount] = useState(LISTED);
   const input = {
     ...place.whose,
@@ -79,7 +74,6 @@ export function Listed(props: ListProps & { category: string; words?: string }) 
       <RecordReady state={state} place={place}>
         {(chart) => (
           <>
-            {hasBanner ? <ChartBanner chart={chart} /> : null}
             {words === '' ? null : <Found chart={chart} words={words} />}
             {chart.lines.length + chart.coming + chart.left > 0 ? (
               <Lines

@@ -1,3 +1,4 @@
+import './spark-line.css';
 import { extremesOf } from '../../design/extremes.ts';
 
 const WIDTH = 100;

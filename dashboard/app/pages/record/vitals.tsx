@@ -1,4 +1,5 @@
 import './record.css';
+import './vitals.css';
 import { Data, Empty, Link } from '../../design/index.ts';
 import type { VitalView } from '../../worker/record/reading.ts';
 import { hasUsual, signName } from '../../words/clinical/names.ts';
@@ -14,10 +15,10 @@ const CLOCK_SKEW_MS = 120_000;
 export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: string }) {
   return (
     <section aria-labelledby="vitals-title" class="stack">
-      <h2 id="vitals-title">{t('clinical.latest')}</h2>
+      <h2 id="vitals-title">{t('record.latest')}</h2>
       {vitals.length === 0 ? (
-        <Empty title={t('clinical.latest.empty')}>
-          <p>{t('clinical.latest.empty.text')}</p>
+        <Empty title={t('record.latest.empty')}>
+          <p>{t('record.latest.empty.text')}</p>
           {base === '/patient' ? <Link to="/patient/add">{t('patient.home.add')}</Link> : null}
         </Empty>
       ) : (
@@ -27,12 +28,11 @@ export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: s
           ))}
         </div>
       )}
-      <div class="actions">
-        {vitals.length < 2 ? null : <a href={`${base}/series/all`}>{t('clinical.latest.all')}</a>}
-        {base === '/patient' ? (
-          <a href="/patient/records?category=laboratory">{t('clinical.category.laboratory')}</a>
-        ) : null}
-      </div>
+      {vitals.length < 2 ? null : (
+        <p class="no-print">
+          <a href={`${base}/series/all`}>{t('record.latest.all')}</a>
+        </p>
+      )}
     </section>
   );
 }
@@ -54,7 +54,7 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
       <span class="soft small">
         {timeMs > Date.now() + CLOCK_SKEW_MS ? minuteText(timeMs) : agoText(Date.now() - timeMs)}
         {t('design.comma')}
-        {t(`clinical.origin.${origin}`)}
+        {t(`record.origin.${origin}`)}
       </span>
       {doubted === 0 ? null : (
         <span class="soft small">{said({ word: 'later-doubted', facts: { count: doubted } })}</span>

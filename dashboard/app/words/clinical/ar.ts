@@ -1,8 +1,9 @@
+import { words as homeWords } from './ar-home.ts';
 import type { Translation } from '../words.ts';
 import type { words as en } from './en.ts';
 
 export const words: Translation<typeof en> = {
-  'clinical.vitals': 'العلامات الحيوية',
+  ...homeWords,
   'clinical.category.demographics': 'البيانات الشخصية',
   'clinical.category.vital-signs': 'العلامات الحيوية',
   'clinical.category.laboratory': 'نتائج المختبر',
@@ -34,8 +35,6 @@ export const words: Translation<typeof en> = {
   'clinical.sign.15074-8': 'سكر الدم',
   'clinical.sign.55423-8': 'الخطوات',
   'clinical.sign.other': 'قياس',
-  'clinical.origin.sensed': 'قاسه جهاز',
-  'clinical.origin.entered': 'أُدخل يدويا',
   'clinical.purpose.TREAT': 'العلاج',
   'clinical.purpose.ETREAT': 'علاج طارئ',
   'clinical.purpose.BTG': 'لا طريق آخر في الوقت المناسب',
@@ -45,30 +44,7 @@ export const words: Translation<typeof en> = {
   'clinical.purpose.HTEST': 'اختبار',
   'clinical.period.all': 'ما ليس له تاريخ',
   'clinical.untitled': 'سجل بلا عنوان',
-  'clinical.banner.label': 'صاحب هذا السجل',
-  'clinical.banner.unnamed': 'الاسم غير معروف',
-  'clinical.gap.unshared': 'لم يُشارك معك كله: اسأل',
-  'clinical.gap.unread': 'تعذر التحميل. حاول مرة أخرى',
-  'clinical.gap.coming': 'لا تزال تُقرأ',
-  'clinical.gap.rest.coming': 'قد يوجد المزيد: لا تزال القراءة جارية',
-  'clinical.gap.rest.unshared': 'قد يوجد المزيد: لم يُشارك كل شيء معك',
-  'clinical.gap.rest.unread': 'قد يوجد المزيد: تعذر تحميل كل شيء',
-  'clinical.holds': 'أهم المعلومات الطبية',
-  'clinical.add': 'إضافة',
-  'clinical.ahead.none': 'لا مواعيد قادمة.',
   'clinical.draft.restored': 'أُعيد ما كتبته حتى {time}',
   'clinical.draft.where': 'بقي في هذا المتصفح مقفلا ولم يُرسل إلى أحد.',
   'clinical.draft.discard': 'تخلص منه',
-  'clinical.latest': 'أحدث العلامات الحيوية',
-  'clinical.latest.empty': 'لا قياسات في الشهرين الأخيرين',
-  'clinical.latest.empty.text': 'تظهر حين يضيف جهاز أو تضيف أنت قياسا.',
-  'clinical.unread': {
-    one: 'رسالة جديدة واحدة',
-    two: 'رسالتان جديدتان',
-    few: '{count} رسائل جديدة',
-    other: '{count} رسالة جديدة',
-  },
-  'clinical.latest.all': 'اعرضها كلها على خط زمني واحد',
-  'clinical.unnamed': 'الحساب {id}',
-  'clinical.you': 'أنت',
 };

@@ -6,10 +6,6 @@ export const patientCalls = {
   'patient.home': lazy(async () => (await import('./home.ts')).home),
   /** How much waits for her, by the page where it is. */
   'patient.waiting': lazy(async () => (await import('./home.ts')).countWaiting),
-  /** The key information of her, and who the record is about. */
-  'patient.holds': lazy(async () => (await import('../record/reading.ts')).ownHolds),
-  /** The newest value of every sign of the last two months. */
-  'patient.vitals': lazy(async () => (await import('../record/reading.ts')).ownVitals),
   'patient.add-reading': lazy(async () => (await import('../record/writing.ts')).addReading),
   'patient.add-document': lazy(async () => (await import('./uploads.ts')).uploadDocument),
   'patient.pause-upload': async (

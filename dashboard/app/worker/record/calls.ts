@@ -2,7 +2,7 @@ import { lazy } from '../lazy.ts';
 
 /** How a record is read, whoever may: her own, a patient's of hers, of somebody in her care, or what is shared with her. */
 export const recordCalls = {
-  'record.holds': lazy(async () => (await import('./reader.ts')).holds),
+  'record.holds': lazy(async () => (await import('./holds.ts')).holds),
   'record.latest': lazy(async () => (await import('./reader.ts')).latest),
   'record.list': lazy(async () => (await import('./reader.ts')).list),
   /** Of the same list, while a long log is being read for it. */

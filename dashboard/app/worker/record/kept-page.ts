@@ -1,3 +1,4 @@
+import { equalBytes } from '#crypto';
 import type { Self } from '../self.ts';
 import { keepView, lastView } from '../last-view.ts';
 import { marksOf } from './mark.ts';
@@ -18,7 +19,7 @@ interface Kept<T> {
 
 /**
  * What is said of the signed-in patient's own record: as it was last while nothing has changed since, which the ledger proves, and
- * otherwise made anew. `show` gets what it said last until then.
+ * otherwise made anew. `show` gets what it said last until then. Another's record is read each time, so that its owner learns of it.
  * @param program address of the script that makes it: a new one may read the same record otherwise
  */
 export async function keptPage<T extends Proven>(
@@ -27,6 +28,7 @@ export async function keptPage<T extends Proven>(
   make: () => Promise<T>,
   show: (last: T | undefined) => void | Promise<void>,
 ): Promise<T> {
+  if (!equalBytes(patient, client.keys.id)) return await make();
   const last = await lastView<Kept<T>>(client, name);
   const [[changes = '']] = await Promise.all([marksOf(client, [patient], options), show(last?.page)]);
   const mark = [changes, new Date().toDateString(), program].join();

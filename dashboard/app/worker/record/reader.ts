@@ -1,17 +1,18 @@
 import { seriesOf } from '#node/records';
 import type { WorkerContext } from '../context.ts';
+import type { Self } from '../self.ts';
 import { hitsOf, openAll, recentMonths, recordById } from './chart.ts';
 import { nodeViewOf, recordView } from './document.ts';
 import type { NodeView, RecordView } from './document.ts';
-import { groundFor, holdsFor } from './holding.ts';
-import type { HoldsView } from './holding.ts';
-import { keepSummary } from './keep-summary.ts';
+import { groundFor } from './holding.ts';
+import { keptPage } from './kept-page.ts';
 import { chartOf } from './lines.ts';
 import type { Chart, ListInput, RecordLine } from './lines.ts';
 import { newestOf } from './newest.ts';
 import { proofAt } from './proof.ts';
+import type { ProofView } from './proof.ts';
 import { seriesRecord, VITAL_CATEGORIES, vitalsIn } from './reading.ts';
-import type { VitalsView } from './reading.ts';
+import type { VitalView } from './reading.ts';
 import { resultViews } from './results.ts';
 import type { ResultView } from './results.ts';
 import { seriesFor } from './series.ts';
@@ -19,24 +20,31 @@ import type { SeriesPage } from './series.ts';
 import { readerFor } from './whose.ts';
 import type { RecordPlace, Whose } from './whose.ts';
 
-/** Who it is, and the key information. */
-export async function holds(context: WorkerContext, whose: Whose): Promise<HoldsView> {
-  const self = await readerFor(context, whose);
-  const view = await holdsFor(self);
-  if (self.share === undefined) keepSummary(self);
-  return view;
-}
-
 const LATEST_MONTHS = 2;
 /** Under a share: some days of a wearable. */
 const LATEST_OF_DEVICE = 12;
 
-/** The newest value of every sign and test of the last months. */
-export async function latest(
-  context: WorkerContext,
-  whose: Whose,
-): Promise<VitalsView & { results: ResultView[] }> {
+/** The number counts up when its form changes. */
+const KEPT = { name: 'latest 1', program: import.meta.url };
+
+interface LatestView {
+  vitals: VitalView[];
+  results: ResultView[];
+  proof: ProofView;
+}
+
+/** The newest value of every sign and test of the last months; of one's own record at first as they were last. */
+export async function latest(context: WorkerContext, whose: Whose): Promise<LatestView> {
   const self = await readerFor(context, whose);
+  return keptPage(
+    self,
+    KEPT,
+    () => latestOf(self),
+    (last) => last && context.part(last),
+  );
+}
+
+async function latestOf(self: Self): Promise<LatestView> {
   const { client, share, options } = self;
   const months = recentMonths(LATEST_MONTHS, share?.newestMs ?? Date.now());
   const { hits, height } = await hitsOf(self, { categories: VITAL_CATEGORIES, months });

@@ -3,13 +3,8 @@ import type { OpenedRecord } from '#node/client';
 import { BLOOD_PRESSURE_PANEL, newestOf, newestPhrase, seriesOf, SYSTOLIC } from '#node/records';
 import type { Flag, NewestValue, Phrase, Series } from '#node/records';
 import { recentMonths, recordsOf } from './chart.ts';
-import { groundFor, holdsFor, stillRead, whoFor } from './holding.ts';
-import type { HoldsView } from './holding.ts';
-import { keptPage } from './kept-page.ts';
+import { groundFor } from './holding.ts';
 import { resourceIn } from './read.ts';
-import type { ProofView } from './proof.ts';
-import type { WorkerContext } from '../context.ts';
-import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
 
 /** The newest value of one sign, or of both parts of one blood pressure. */
@@ -31,48 +26,6 @@ export interface VitalView {
 
 export const VITAL_CATEGORIES = ['vital-signs', 'laboratory', 'device', 'other'];
 const RECENT_MAX = 240;
-
-/** Names under which these are kept; the number counts up when the form of one changes. */
-const HOLDS = { name: 'holds 1', program: import.meta.url };
-const VITALS = { name: 'vitals 1', program: import.meta.url };
-
-export interface VitalsView {
-  vitals: VitalView[];
-  proof: ProofView;
-}
-
-/**
- * The key information of the signed-in patient; her emergency summary says the same from then on. The page gets at once what it
- * said last, or who she is.
- */
-export async function ownHolds(context: WorkerContext): Promise<HoldsView> {
-  const self = selfOf(context);
-  const view = await keptPage(
-    self,
-    HOLDS,
-    () => holdsFor(self),
-    async (last) => context.part(last === undefined ? await whoFor(self) : stillRead(last)),
-  );
-  // Behind what she looks at: nobody waits for its code either.
-  void import('./keep-summary.ts').then(({ keepSummary }) => keepSummary(self));
-  return view;
-}
-
-/** The newest values of the last two months, at first as they were last. */
-export function ownVitals(context: WorkerContext): Promise<VitalsView> {
-  const self = selfOf(context);
-  return keptPage(
-    self,
-    VITALS,
-    () => vitals(self, 2),
-    (last) => last && context.part(last),
-  );
-}
-
-async function vitals(self: Self, months: number): Promise<VitalsView> {
-  const { series, proof } = await seriesOfSelf(self, months);
-  return { vitals: vitalsIn(series), proof };
-}
 
 export const vitalsIn = (all: readonly Series[]): VitalView[] =>
   newestOf(all, Date.now()).map((newest) => vitalOf(newest, all));

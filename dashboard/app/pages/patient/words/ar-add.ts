@@ -2,7 +2,7 @@ import type { Translation } from '../../../words/words.ts';
 import type { addWords as en } from './en-add.ts';
 
 export const addWords: Translation<typeof en> = {
-  'patient.records.lead': 'كل ما في سجلك، الأحدث أولا. يُفتح في هذا المتصفح؛ لا تستطيع أي مؤسسة قراءته.',
+  'patient.records.lead': 'سجلك كما يراه أطباؤك. يُفتح في هذا المتصفح؛ لا تستطيع أي مؤسسة قراءته.',
   'patient.add.lead': 'ما تضيفه يُقفل في هذا المتصفح قبل أن يغادره: تقرؤه أنت وأطباؤك، ولا تقرؤه أي مؤسسة.',
   'patient.add.reading': 'قراءة',
   'patient.add.document': 'مستند',

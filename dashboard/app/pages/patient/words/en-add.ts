@@ -1,7 +1,7 @@
 /** The patient’s own record: adding to it. */
 export const addWords = {
   'patient.records.lead':
-    'Everything in your record, newest first. Opened in this browser; no institution can read it.',
+    'Your record as your doctors see it. Opened in this browser; no institution can read it.',
   'patient.add.lead':
     'What you add is locked in this browser before it leaves it: you and your doctors can read it, no institution can.',
   'patient.add.reading': 'A reading',

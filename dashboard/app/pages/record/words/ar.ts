@@ -142,6 +142,13 @@ export const words: Translation<typeof en> = {
   'record.search.partly':
     'الكلمات الكاملة يُعثر عليها في كل السجل. أما الكلمات المشابهة فتؤخذ من جزء منه فقط: جرّب الكلمة كاملة.',
   'record.unshared': 'ليس في المشاركة شيء عن: {names}. هذا لا يعني عدم وجود شيء: اسأل.',
+  'record.origin.sensed': 'قاسه جهاز',
+  'record.origin.entered': 'أُدخل يدويا',
+  'record.holds': 'أهم المعلومات الطبية',
+  'record.latest': 'أحدث العلامات الحيوية',
+  'record.latest.empty': 'لا قياسات في الشهرين الأخيرين',
+  'record.latest.empty.text': 'تظهر حين يضيف جهاز أو تضيف أنت قياسا.',
+  'record.latest.all': 'اعرضها كلها على خط زمني واحد',
   'record.parts': 'أجزاء السجل',
   'record.timeline': 'الخط الزمني',
 };

@@ -123,6 +123,13 @@ export const words = {
   'record.search.partly':
     'Whole words are found everywhere. Similar words are taken from a part of the record only: try the whole word.',
   'record.unshared': 'The share has nothing on: {names}. That does not mean that there is nothing: ask.',
+  'record.origin.sensed': 'measured by a device',
+  'record.origin.entered': 'typed in',
+  'record.holds': 'Key information',
+  'record.latest': 'Latest vital signs',
+  'record.latest.empty': 'No measurements in the last two months',
+  'record.latest.empty.text': 'They appear when a device or you add one.',
+  'record.latest.all': 'See all of them together',
   'record.parts': 'Parts of the record',
   'record.timeline': 'Timeline',
 };

@@ -1,0 +1,22 @@
+import { Link, Page as Frame } from '../../design/index.ts';
+import type { PageProps } from '../../router/routes.ts';
+import { t } from '../../words/translate.ts';
+import { RecordChart } from '../record/chart.tsx';
+import { placeOf } from '../record/place.ts';
+
+/** One's own record, or that of somebody for whom the reader acts: as their doctors see it. */
+export function Page({ parameters }: PageProps) {
+  const place = placeOf(parameters);
+  const isOwn = place.reader === 'patient';
+  const words = isOwn ? 'patient.records' : 'ties.guardian.ward';
+  const action = (
+    <Link to={isOwn ? '/patient/add' : '/patient/guardians'} kind="secondary">
+      {t(isOwn ? 'patient.home.add' : 'ties.guardian.ward.all')}
+    </Link>
+  );
+  return (
+    <Frame title={t(`${words}.title`)} lead={t(`${words}.lead`)} isWide actions={action}>
+      <RecordChart place={place} />
+    </Frame>
+  );
+}
