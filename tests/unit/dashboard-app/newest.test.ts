@@ -90,8 +90,8 @@ describe('the list of a long life on a new device', () => {
     expect([lines.length, isComplete]).toEqual([2 * UPLOADS + 5, true]);
     const ids = lines.map(({ id }) => id);
     expect(newest.map(({ id }) => ids.indexOf(id)).toSorted()).toEqual([0, 1, 2]);
-    // The first of them are shown while the others are being opened, and before the key information is there.
-    expect(parts.map((part) => [part.lines.length + part.coming, part.banner])).toEqual([[ids.length, null]]);
+    // The first of them are shown while the others are being opened.
+    expect(parts.map((part) => part.lines.length + part.coming)).toEqual([ids.length]);
     expect(ids).toEqual(expect.arrayContaining(parts[0]!.lines.map(({ id }) => id)));
     expect(parts[0]?.coming).toBeGreaterThan(0);
   });

@@ -14,7 +14,6 @@ import { namesOf } from '../directory.ts';
 import type { Self } from '../self.ts';
 import { hitsOf, openAll, openedOf } from './chart.ts';
 import { groundFor, holdsFor } from './holding.ts';
-import type { BannerView } from './holding.ts';
 import { proofAt } from './proof.ts';
 import type { ProofView } from './proof.ts';
 import { resourceIn, viewOf } from './read.ts';
@@ -22,6 +21,7 @@ import { reportingLater } from './report-all.ts';
 import type { Similar } from './search.ts';
 import type { ResultView } from './results.ts';
 import type { ReadView } from './read.ts';
+import { wholeDays, withoutBegunDay } from './whole-days.ts';
 
 /** One record as a list shows it. Ids are hex, times Unix milliseconds. */
 export interface RecordLine {
@@ -45,8 +45,6 @@ export interface RecordLine {
 }
 
 export interface Chart {
-  /** Null while the newest lines are there and the key information is not. */
-  banner: BannerView | null;
   /** Newest first. */
   lines: RecordLine[];
   /** In a list of nothing but laboratory results: the newest of each test. */
@@ -76,8 +74,10 @@ const COUNT_MAX = 100_000;
 /** A month is opened whole, since only then its newest lines are known; of one with thousands not all are shown at once. */
 const SHOWN_MIN = 200;
 
-/** Finds everything with proofs, opens the newest months, and reads them, with the key information above. */
-/** @param onPart gets the list as it grows: nobody waits for the last record to read the first */
+/**
+ * Finds everything with proofs, opens the newest months, and reads them.
+ * @param onPart gets the list as it grows: nobody waits for the last record to read the first
+ */
 export async function chartOf(
   self: Self,
   { categories = [], keywords = [], count }: ListInput,
@@ -93,6 +93,8 @@ export async function chartOf(
   // Who looks for a day must find all of it.
   const thinned = keywords.length === 0 ? await self.share?.thinned(found.hits, wanted, options) : undefined;
   const hits = newestMonths(thinned ?? found.hits, wanted);
+  const taken = new Set(thinned ?? found.hits);
+  const devices = new Set(found.hits.filter((hit) => !taken.has(hit)).map(({ writer }) => toHex(writer)));
   const frame = {
     similar,
     left: found.hits.length - hits.length,
@@ -104,7 +106,7 @@ export async function chartOf(
   const listOf = async (): Promise<Pick<Chart, 'lines' | 'results' | 'left'>> => {
     const ground = await groundFor(self, records);
     const all = await linesOf(self, records, ground);
-    const lines = all.slice(0, Math.max(wanted, SHOWN_MIN));
+    const lines = wholeDays(withoutBegunDay(all, devices), Math.max(wanted, SHOWN_MIN));
     return {
       lines,
       left: frame.left + all.length - lines.length,
@@ -113,18 +115,17 @@ export async function chartOf(
   };
   const records: OpenedRecord[] = [];
   const parts = partsOf(hits, openedOf(self));
-  let banner: BannerView | null = null;
   let coming = hits.length;
   for (const part of parts) {
-    // Behind the first lines, and before the rest.
-    if (part !== parts[0]) banner ??= (await holdsFor(self)).banner;
+    // Lines are read with the key information: it comes behind the first of them, and before the rest.
+    if (part === parts[1]) await holdsFor(self);
     coming -= part.length;
     // The last one says for all of them who looked.
     records.push(...(await openMeant(coming === 0 ? self : reportingLater(self), part, keywords)));
-    if (coming > 0 && onPart !== undefined) onPart({ ...frame, banner, ...(await listOf()), coming });
+    if (coming > 0 && onPart !== undefined) onPart({ ...frame, ...(await listOf()), coming });
   }
-  banner ??= (await holdsFor(self)).banner;
-  return { ...frame, banner, ...(await listOf()), coming };
+  if (parts.length === 1) await holdsFor(self);
+  return { ...frame, ...(await listOf()), coming };
 }
 
 /** Opens hits, and leaves out those that a search for a range or a day found beside it. */
