@@ -4,11 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CATEGORIES } from '#node/records';
+import { letterPdf } from '../../scripts/devnet/scenario/clinic-documents.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { HANGING_MS } from './chromium.ts';
 import { go, signIn } from './dashboard-world.ts';
 import { openPatientWorld, PASSPHRASE } from './dashboard-patient-world.ts';
 import type { PatientWorld } from './dashboard-patient-world.ts';
+import { hit, keyboardOf } from './keyboard.ts';
 import { say } from './words.ts';
 
 /** Three parts of 16 blocks. */
@@ -174,6 +177,70 @@ describe('a file from elsewhere', () => {
     await page.getByRole('tab', { name: say('patient.add.import') }).click();
     await page.locator('#import').setInputFiles({ name: 'a.json', mimeType: 'application/json', buffer });
     await expect.poll(() => page.getByRole('rowheader').allInnerTexts()).toEqual(['Allergies']);
+  });
+});
+
+describe('with the keyboard alone', () => {
+  const add = async (way: string): Promise<void> => {
+    await keyboardOf(page).menu(say('patient.records.title'));
+    await keyboardOf(page).follow(say('patient.home.add'));
+    await hit(page.getByRole('tab', { name: way }));
+  };
+
+  it('a file about somebody else is stored only once she says so, and is taken out again', async () => {
+    const { attach, press, choose, enter, hear } = keyboardOf(page);
+    const person = { name: [{ family: 'Roth', given: ['Gwen'] }], birthDate: '1990-02-03' };
+    const resources = [
+      { resourceType: 'Patient', id: 'g', ...person },
+      {
+        resourceType: 'AllergyIntolerance',
+        id: 'l',
+        patient: { reference: 'Patient/g' },
+        code: { text: 'Latex' },
+      },
+    ];
+    const buffer = Buffer.from(resources.map((one) => JSON.stringify(one)).join('\n'));
+    const stored = async (): Promise<number> => {
+      const init = { patient: all.maria.keys.id, categories: CATEGORIES, keywords: 'latex' };
+      return (await all.maria.records.search(init)).hits.length;
+    };
+    await add(say('patient.add.import'));
+    await attach(say('patient.import.file'), { name: 'gwen.ndjson', mimeType: 'text/plain', buffer });
+    await hear(say('patient.import.others'));
+    expect(await button(say('patient.import.start')).count()).toBe(0);
+    await choose('Gwen Roth, 1990-02-03');
+    await enter();
+    await hear(say('patient.import.others'));
+    expect(await stored()).toBe(0);
+    await press(say('patient.import.start'));
+    await hear(say('patient.import.done'));
+    expect(await stored()).toBe(1);
+    await press(say('patient.import.undo'));
+    await hear(say('patient.import.undone'));
+    expect(await stored()).toBe(0);
+  });
+
+  it('a PDF is added, found among her documents, opened and saved', async () => {
+    const { attach, type, press, follow, menu, hear } = keyboardOf(page);
+    const buffer = Buffer.from(letterPdf('Letter', ['All is well.']));
+    await add(say('patient.add.document'));
+    await attach(say('patient.document.file'), { name: 'letter.pdf', mimeType: 'application/pdf', buffer });
+    await type(say('patient.document.name'), 'Letter of the clinic');
+    await press(say('patient.document.add'));
+    await page
+      .getByRole('status')
+      .filter({ hasText: say('patient.document.added') })
+      .getByText('Letter of the clinic')
+      .waitFor();
+    await menu(say('patient.records.title'));
+    await hit(page.getByRole('tab', { name: say('clinical.category.document') }));
+    await follow('Letter of the clinic');
+    await hear('Letter of the clinic');
+    await page.locator('iframe[title="Letter of the clinic"]').waitFor();
+    // Behind the viewer, which must let the focus go.
+    const saved = await all.downloadsOf(() => press(say('record.save')));
+    expect([saved.name, digestOf(saved.bytes)]).toEqual(['Letter of the clinic.pdf', digestOf(buffer)]);
+    expect(all.world.complaints).toEqual([]);
   });
 });
 

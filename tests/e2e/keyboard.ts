@@ -1,4 +1,4 @@
-import type { Locator, Page } from 'playwright-core';
+import type { FileChooser, Locator, Page } from 'playwright-core';
 
 /** More stops than any page of a journey has. */
 const STOPS_MAX = 200;
@@ -71,6 +71,12 @@ export const keyboardOf = (page: Page) => ({
   follow: (name: string | RegExp) => hit(page.getByRole('link', { name, exact: true })),
   menu: (name: string) => hit(page.getByRole('navigation').getByRole('link', { name })),
   choose: (name: string) => hit(page.getByLabel(name, { exact: true }), 'Space'),
+  /** In the dialogue of the system, which the space bar opens. */
+  attach: async (label: string, file: Parameters<FileChooser['setFiles']>[0]): Promise<void> => {
+    const field = page.getByLabel(label, { exact: true }).and(page.locator(':visible'));
+    const [chooser] = await Promise.all([page.waitForEvent('filechooser'), hit(field, 'Space')]);
+    await chooser.setFiles(file);
+  },
   enter: () => page.keyboard.press('Enter'),
   type: async (label: string, text: string): Promise<void> => {
     await reach(page.getByLabel(label, { exact: true }).first());

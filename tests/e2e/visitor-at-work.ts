@@ -16,7 +16,11 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
     await press(say('shell.sign-out'));
     await type(say('public.sign-in.name'), 'alice-berg');
     await type(say('public.sign-in.passphrase'), clinic().account('alice-berg').passphrase);
-    await enter();
+    const typed = doctor.getByLabel(say('public.sign-in.passphrase'));
+    expect(await typed.getAttribute('type')).toBe('password');
+    await press(`${say('design.show')} ${say('public.sign-in.passphrase')}`);
+    expect(await typed.getAttribute('type')).toBe('text');
+    await hit(typed);
     await follow('LINDQVIST, Ove');
     await doctor.locator('.patient-banner').waitFor();
     await hit(doctor.locator('main a[href$="/search"]'));
@@ -26,7 +30,8 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
   });
 
   it('and so can the way back in with the recovery code', async () => {
-    const { press, follow, type, enter, hear } = keyboardOf(await clinic().inEnglish(null));
+    const page = await clinic().inEnglish(null);
+    const { press, follow, type, enter, hear } = keyboardOf(page);
     await press(say('shell.sign-out'));
     await follow(say('public.start.recover'));
     await follow(say('public.recover.code'));
@@ -38,6 +43,7 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
     await type(say('public.passphrase.again'), `${PASSPHRASE} again`);
     await enter();
     await hear(say('account.passphrase.changed'));
+    expect(await page.getByRole('button', { name: say('public.recover.later') }).count()).toBe(0);
     await press(say('design.continue'));
     await hear(say('account.application.title'));
     await press(say('shell.sign-out'));
@@ -81,6 +87,7 @@ async function recover(world: ClinicWorld): Promise<void> {
   const [desk, phone] = [await world.inEnglish('north-admin-1'), await world.inEnglish(null)];
   const [office, visitor] = [keyboardOf(desk), keyboardOf(phone)];
   await office.menu(say('administrator.people.menu'));
+  await desk.getByRole('rowheader', { name: 'BERG, Alice' }).waitFor();
   await office.type(say('administrator.people.search'), 'luna mccullough');
   await expect.poll(() => desk.getByRole('rowheader').allInnerTexts()).toEqual(['MCCULLOUGH, Luna']);
   await office.follow('MCCULLOUGH, Luna');
@@ -94,9 +101,7 @@ async function recover(world: ClinicWorld): Promise<void> {
     visitor.press(say('public.recover.clinic.save')),
   ]);
   await office.menu(say('administrator.recovery.menu'));
-  const field = desk.getByLabel(say('administrator.recovery.file'));
-  const [chooser] = await Promise.all([desk.waitForEvent('filechooser'), hit(field, 'Space')]);
-  await chooser.setFiles(await file.path());
+  await office.attach(say('administrator.recovery.file'), await file.path());
   await office.press(say('administrator.recovery.submit'));
   await office.hear(say('design.commit.agreed'));
   await desk.getByRole('rowheader', { name: 'MCCULLOUGH, Luna' }).waitFor();

@@ -1,5 +1,6 @@
+import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
-import { Agreed, Button, ErrorSummary, Failure, FileField, Notice, Progress } from '../../design/index.ts';
+import { Agreed, Button, ErrorSummary, Failure, FileField, Outcome, Progress } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { idsOf, takenAmong } from '#node/records';
 import type { ImportAnswers, ImportOverview } from '#node/records';
@@ -64,7 +65,8 @@ export function ImportFile() {
       onSubmit={(event) => {
         event.preventDefault();
         setProblems(file === undefined ? [{ field: 'import', text: t('patient.import.wrong.file') }] : []);
-        if (file !== undefined) void one.store(file);
+        // Enter in a field sends a form also while its button is not there.
+        if (file !== undefined && isReady(one)) void one.store(file);
       }}
     >
       <ErrorSummary problems={problems} />
@@ -78,18 +80,22 @@ export function ImportFile() {
       />
       {look.isRunning ? <Progress step={look.step} label={t('patient.import.looking')} /> : null}
       {one.undoneAt === undefined ? null : (
-        <Notice tone="good" title={t('patient.import.undone')}>
-          <Agreed height={one.undoneAt} />
-        </Notice>
+        <Outcome>
+          <Agreed height={one.undoneAt} what={t('patient.import.undone')} />
+        </Outcome>
       )}
       {overview === undefined || report !== undefined ? null : <Understood one={one} overview={overview} />}
       {take.isRunning ? <Running step={take.step} /> : null}
       {undo.isRunning ? <Progress step={undo.step} label={t('patient.import.undoing')} /> : null}
-      {[look, take, undo].map(({ error }, i) =>
-        error === undefined ? null : <Failure key={i} error={error} />,
+      {[look, take, undo].map(({ error }, i) => (
+        <Failure key={i} error={error} />
+      ))}
+      {report === undefined || take.isRunning ? null : (
+        <Outcome>
+          <Report report={report} />
+        </Outcome>
       )}
       <Buttons one={one} />
-      <div role="status">{report === undefined || take.isRunning ? null : <Report report={report} />}</div>
     </form>
   );
 }
@@ -98,8 +104,10 @@ export function ImportFile() {
 function Understood({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
   const { file } = one;
   const isAsking = file !== undefined && hasQuestions(overview, one.answers);
+  // After an undo, that is what has to be heard.
+  const Box = one.undoneAt === undefined ? Outcome : Fragment;
   return (
-    <>
+    <Box>
       <FileOverview overview={overview} isAsking={isAsking} />
       {isAsking ? (
         <ImportQuestions
@@ -109,18 +117,22 @@ function Understood({ one, overview }: { one: ReturnType<typeof useImport>; over
         />
       ) : null}
       <LeftOutTable rows={overview.leftOut} />
-    </>
+    </Box>
   );
 }
 
+const isReady = ({ overview, answers, report }: ReturnType<typeof useImport>): boolean =>
+  isWhoseClear(overview, answers) &&
+  overview !== undefined &&
+  overview.records > 0 &&
+  report?.isDone !== true;
+
 function Buttons({ one }: { one: ReturnType<typeof useImport> }) {
-  const { take, undo, file, overview, report } = one;
-  const isDecided = isWhoseClear(overview, one.answers);
-  const isReady = isDecided && overview !== undefined && overview.records > 0 && report?.isDone !== true;
+  const { take, undo, file, report } = one;
   const isPaused = report !== undefined && !report.isDone;
   return (
     <div class="actions">
-      {isReady || file === undefined ? (
+      {isReady(one) || file === undefined ? (
         <Button type="submit" isBusy={take.isRunning}>
           {t(isPaused ? 'patient.import.resume' : 'patient.import.start')}
         </Button>

@@ -106,8 +106,14 @@ export function ImportQuestions({
     setProblems(isWrong ? [{ field: 'import-zone', text: t('patient.import.wrong.zone') }] : []);
     if (!isWrong) onAnswer(answersWith(answers, open, said));
   };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
+    // It answers the question, and does not store the file.
+    event.preventDefault();
+    answer();
+  };
   return (
-    <div class="stack">
+    <div class="stack" onKeyDown={onKeyDown}>
       {open.zone ? (
         <TextField
           name="import-zone"
