@@ -4,11 +4,18 @@ import type { AppointmentView } from '../../worker/contact/appointments.ts';
 import { dateText, dayText, minuteText, writtenDayText } from '../../words/dates.ts';
 import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
+import { Ready } from './ready.tsx';
 
 /** Appointments that lie ahead, and a way to one more. `patient`: hex, empty for one's own; `base`: where the pages of the record are. */
-export function Appointments({ patient = '', base }: { patient?: string; base: string }) {
+export function Appointments(props: {
+  patient?: string;
+  base: string;
+  /** Nothing else on the page says why the record does not open. */
+  isAlone?: boolean;
+}) {
+  const { patient = '', base, isAlone = false } = props;
   const state = useCall('contact.appointments', { patient });
-  // A record that does not open says so itself, above and below.
+  if (state.kind === 'failed' && isAlone) return <Ready state={state}>{() => null}</Ready>;
   if (state.kind !== 'ready') return null;
   const title = said({ word: 'section.appointments' });
   const add = (

@@ -11,7 +11,7 @@ export function HomeRecord() {
       <Ready state={holds}>{({ banner }) => <PatientBanner banner={banner} />}</Ready>
       {/* They take the whole log: who she is and what she does not bear go first. */}
       {holds.kind === 'ready' && holds.value.banner.gap !== 'coming' ? (
-        <Appointments base="/patient" />
+        <Appointments base="/patient" isAlone />
       ) : null}
     </>
   );
