@@ -62,8 +62,9 @@ class Watched {
   }
 
   /** A page with everything on it unfolded. */
-  async visit(path: string): Promise<string[]> {
+  async visit(path: string, tab?: string): Promise<string[]> {
     await go(this.page, path);
+    if (tab !== undefined) await this.page.getByRole('tab', { name: tab }).click();
     await this.page.waitForFunction(
       () => document.querySelector('main h1') !== null && document.querySelector('.loading') === null,
     );
@@ -105,7 +106,7 @@ describe('a hostile text', () => {
     const requests = all.requests.map((id) => `/patient/requests/${id}`);
     const more = [...requests, `${records[0]}/node`, ...pathsOf('signed-in', {})];
     const faults = await visitAll(watched, [...pathsOf('patient', ids), ...more, ...records]);
-    expect(faults).toEqual([]);
+    expect([...faults, ...(await watched.visit('/patient/records', say('record.timeline')))]).toEqual([]);
     const { page } = watched;
     await go(page, '/patient/add');
     await page.getByRole('tab', { name: say('patient.add.document') }).click();

@@ -82,6 +82,11 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
   const note = (kind: keyof typeof found, faults: string[]): void =>
     void found[kind].push(...faults.map((fault) => `${path}: ${fault}`));
   await arrive(page, path);
+  // Its first tab is looked at in the pages of doctor and guardian.
+  if (pattern === '/patient/records') {
+    await page.locator('#tab-timeline').press('Enter');
+    await page.locator('#panel-timeline .proof-line').waitFor();
+  }
   note('marked', await faultsOf(page, isFirst));
   await speak(page, 'ar');
   note('arabic', await faultsInArabic(page));

@@ -136,7 +136,7 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
 async function firstLink(page: Page, list: string, prefix: string, tab?: number): Promise<string> {
   await arrive(page, list);
   if (tab !== undefined) await page.getByRole('tab').nth(tab).press('Enter');
-  const link = page.locator(`main a[href^="${prefix}"]`).first();
+  const link = page.locator(`main a[href^="${prefix}"]:visible`).first();
   await link.waitFor();
   return (await link.getAttribute('href')) ?? '';
 }
