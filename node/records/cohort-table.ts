@@ -1,3 +1,4 @@
+import { csvCell } from './csv-cell.ts';
 import { recordContextOf } from './reading/record.ts';
 import { measurementOf } from './reading/series.ts';
 import { at, numberOf, objectsOf, textOf } from './resource.ts';
@@ -98,12 +99,6 @@ function rowOf(group: readonly Values[]): CohortRow[] {
 }
 
 function linesOf({ person, sex, born, system, code, unit, date, values }: Values): string {
-  const head = [person, sex, born, system, code, unit, date].map(cell).join(',');
-  return values.map(({ value, bound = '' }) => `${head},${cell(bound)},${value}\r\n`).join('');
-}
-
-/** Codes and units are whatever a writer said: a spreadsheet must not take one for a formula. */
-function cell(text: string): string {
-  const safe = /^\s*[=+\-@]/.test(text) ? `'${text}` : text;
-  return /[",;\s]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+  const head = [person, sex, born, system, code, unit, date].map(csvCell).join(',');
+  return values.map(({ value, bound = '' }) => `${head},${csvCell(bound)},${value}\r\n`).join('');
 }

@@ -92,6 +92,7 @@ export {
 export type { VitalSign } from './vital-sign-codes.ts';
 export { decodeSamples, encodeSamples } from './sampled-data.ts';
 export * from './reading/index.ts';
+export { csvCell } from './csv-cell.ts';
 export { cohortTable } from './cohort-table.ts';
 export type { CohortRow } from './cohort-table.ts';
 export { exportForResearch } from './research-export.ts';

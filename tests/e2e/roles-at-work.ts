@@ -152,6 +152,9 @@ function auditorAtWork(): void {
           .evaluate((field) => field === document.activeElement),
       ).toBe(true);
       expect(await rows.count()).toBeGreaterThan(3);
+      await press(say('auditor.export.title'));
+      await hear(say('auditor.export.proofs'));
+      expect(await page.getByLabel(say('auditor.filter.concerning')).inputValue()).toBe('noor');
     });
 
     it('saves FHIR audit events in which no patient has a name', async () => {

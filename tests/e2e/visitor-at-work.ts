@@ -38,7 +38,7 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
     await type(say('public.recover.code.label'), code);
     await enter();
     await hear(say('public.recover.inside'));
-    await type(say('public.sign-in.name'), account);
+    expect(await page.getByLabel(say('public.sign-in.name')).inputValue()).toBe(account);
     await type(say('public.sign-in.passphrase'), `${PASSPHRASE} again`);
     await type(say('public.passphrase.again'), `${PASSPHRASE} again`);
     await enter();
@@ -46,6 +46,12 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
     expect(await page.getByRole('button', { name: say('public.recover.later') }).count()).toBe(0);
     await press(say('design.continue'));
     await hear(say('account.application.title'));
+    await arrive(page, '/account/recovery');
+    // The name of the account comes after the form.
+    await page.getByLabel(say('account.confirm.name')).waitFor({ state: 'detached' });
+    await type(say('account.confirm.passphrase'), `${PASSPHRASE} again`);
+    await enter();
+    await hear(say('account.recovery.hide'));
     await press(say('shell.sign-out'));
   });
 

@@ -111,6 +111,8 @@ async function send(
 
 /** Written down when it is known what the file is, and then every few megabytes. */
 function advance(id: string, step: Step): void {
+  // What is read on the way counts other things than bytes.
+  if (!step.what.startsWith('file-')) return;
   change(id, { step });
   const upload = find(id);
   if (upload === undefined || step.file === undefined) return;

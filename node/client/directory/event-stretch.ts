@@ -1,3 +1,5 @@
+import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
+import type { AuditLine } from '#consensus/ledger';
 import { Chain } from '../proven/chain.ts';
 import type { CertifiedBlock } from '../proven/chain.ts';
 import type { Newest } from '../proven/newest.ts';
@@ -93,19 +95,25 @@ async function* blocksOn(
 
 /** The newest lines of a patient's audit in blocks up to `top`: enough for a stretch, if each has a block of its own. */
 async function auditedUpTo(
-  connection: Connection,
+  { state }: Connection,
   patient: Uint8Array,
   top: number,
   options: CallOptions,
 ): Promise<Newest<{ readonly height: number }>> {
-  // Named at the top, it would take this file into the script of a patient's first page.
-  const audit = new (await import('../audit/audit.ts')).Audit(connection);
-  const { older: count } = await audit.newest(patient, { ...options, limit: 0 });
-  const before = await countWhile(count, async (position) => {
-    const { entries } = await audit.newest(patient, { ...options, limit: 1, before: position + 1 });
-    return (entries[0]?.height ?? 0) <= top;
-  });
-  return await audit.newest(patient, { ...options, limit: EVENTS_ENOUGH, before });
+  const linesBefore = async (end: number, count: number): Promise<AuditLine[]> => {
+    const positions = Array.from({ length: Math.min(count, end) }, (_, i) => end - 1 - i);
+    const { get } = await state.read(
+      positions.map((position) => stateKeys.audit(patient, position)),
+      options,
+    );
+    return positions.flatMap((position) => readAudit(get, patient, position) ?? []);
+  };
+  const counted = await state.read([stateKeys.auditCount(patient)], options);
+  const end = await countWhile(readAuditCount(counted.get, patient), async (position) =>
+    (await linesBefore(position + 1, 1)).every(({ height }) => height <= top),
+  );
+  const entries = await linesBefore(end, EVENTS_ENOUGH);
+  return { entries, older: end - entries.length };
 }
 
 /** Of how many of `count` things it holds, if those come first. Mostly it holds of all. */

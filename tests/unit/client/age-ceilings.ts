@@ -167,7 +167,7 @@ export const FULL_COMMANDS: readonly Command[] = [
 /** Without a ceiling, by the reason. A call or command that is in no list of this file fails the test. */
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* administrator.backups
-    administrator.settings auditor.refusals doctor.waiting-lines doctor.shared-opened contact.advice`,
+    administrator.settings auditor.refusals doctor.waiting-lines doctor.shared-opened contact.advice patient.last-import`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',

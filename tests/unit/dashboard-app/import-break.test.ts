@@ -4,6 +4,8 @@ import type { PhrClient, Profile } from '#node/client';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
+import { entryCalls } from '../../../dashboard/app/worker/entry/calls.ts';
+import { contextOf as doctorContextOf } from '../../bench/worker-context.ts';
 import { openClinic } from '../client/clinic.ts';
 
 const contextOf = (client: PhrClient) =>
@@ -93,4 +95,50 @@ it('the page says before it stores anything which records are about somebody els
     ['me', false, true],
     ['son', true, false],
   ]);
+});
+
+it('a file of somebody else leaves her name and allergy to her doctor, and is taken back after the page was left', async () => {
+  const { maria: client, alice } = await openClinic();
+  const context = contextOf(client);
+  const profile = { family: 'Keller', given: 'Maria', number: '', birthDate: '1971-03-14', sex: 'female' };
+  vi.spyOn(client.profiles, 'of').mockResolvedValue(profile as Profile);
+  const entry = {
+    kind: 'allergy',
+    name: 'Penicillin',
+    detail: '',
+    severity: 'severe',
+    since: '',
+    note: '',
+  } as const;
+  await entryCalls['entry.save'](context, {
+    patient: '',
+    record: '',
+    entry: { ...entry, isOver: false, isNone: false },
+  });
+  const resources = [
+    {
+      resourceType: 'Patient',
+      id: 'son',
+      name: [{ family: 'Berg', given: ['Nils'] }],
+      birthDate: '2020-01-01',
+    },
+    { resourceType: 'Condition', id: 'a', subject: { reference: 'Patient/son' }, code: { text: 'Croup' } },
+  ];
+  const bundle = {
+    resourceType: 'Bundle',
+    type: 'collection',
+    entry: resources.map((resource) => ({ resource })),
+  };
+  const input = { file: new File([JSON.stringify(bundle)], 'nils.json'), answers: { people: ['son'] } };
+  const { ids } = await patientCalls['patient.import'](context, input);
+  const doctor = doctorContextOf(alice, 'doctor');
+  const { banner } = await recordCalls['record.holds'](doctor, { patient: toHex(client.keys.id) });
+  expect([ids.length, banner.name]).toEqual([2, 'KELLER, Maria']);
+  expect(JSON.stringify(banner.allergies)).toContain('Penicillin');
+
+  const last = await patientCalls['patient.last-import'](context, undefined);
+  expect(last).toMatchObject({ name: 'nils.json', ids });
+  await patientCalls['patient.undo-import'](context, last!);
+  expect(await patientCalls['patient.last-import'](context, undefined)).toBeNull();
+  expect((await patientCalls['patient.import'](context, input)).taken).toBe(2);
 });

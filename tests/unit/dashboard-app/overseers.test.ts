@@ -166,6 +166,7 @@ describe("an auditor's calls", () => {
     expect(lines).toEqual(hers.lines.filter(({ kind }) => kind !== 'record.anchor'));
     expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(hers.found - lines.length);
     expect((await page({ concerning: 'QUÍST dora' })).found).toBe(3);
+    expect((await page({ concerning: 'Dr. Dora Quist' })).found).toBe(3);
     expect((await page({ institution: 'institution 3' })).found).toBe(0);
     expect((await page({ fromMs: clinic.network.timeMs + 1 })).found).toBe(0);
     expect((await page({ toMs: clinic.network.timeMs + 1 })).found).toBe(all.total);
@@ -176,6 +177,7 @@ describe("an auditor's calls", () => {
     const { bytes, count } = await auditorCalls['auditor.export'](contextOf(clinic.alice), input);
     const rows = new TextDecoder().decode(bytes).trimEnd().split('\r\n');
     expect(rows).toHaveLength(count + 1);
+    expect(rows.filter((row) => /,"Dora Quist"$/i.test(row))).not.toEqual([]);
     expect(rows.flatMap((row) => row.split(',')).filter((cell) => /^[=+@\t]/.test(cell))).toEqual([]);
   });
 

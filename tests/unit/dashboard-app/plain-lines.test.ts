@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { timePhrase } from '../../../node/records/reading/line.ts';
 import { headText } from '../../../dashboard/app/pages/parts/read-line.tsx';
-import { periodText } from '../../../dashboard/app/pages/parts/share-period.ts';
+import { exactMonthsText, periodText } from '../../../dashboard/app/pages/parts/share-period.ts';
 import { usualRangeOf } from '../../../dashboard/app/pages/record/usual-range.ts';
 import type { ReadView } from '../../../dashboard/app/worker/record/read.ts';
 import { loadWords, t } from '../../../dashboard/app/words/translate.ts';
@@ -15,6 +15,11 @@ describe('what a share covers', () => {
     const text = periodText({ ...share, purpose: 'TREAT' });
     expect(text).toContain(t('sharing.months', { first: 'Nov-2026', last: 'Dec-2026' }));
     expect(text).toContain(t('sharing.new.whole', { names: t('clinical.category.allergy') }));
+  });
+
+  it('shows a colleague the gaps between its months', () => {
+    const run = t('sharing.months', { first: 'Dec-2026', last: 'Jan-2027' });
+    expect(exactMonthsText(['2027-01', '2021-03', '2026-12'])).toBe(`Mar-2021, ${run}`);
   });
 
   it('has nothing from before when it is for research', () => {

@@ -14,7 +14,9 @@ interface Asked {
 
 /** What was typed, and what came of it. */
 function useConfirm(props: Asked) {
-  const [name, setName] = useState(props.name);
+  const [typed, setName] = useState('');
+  // It may become known after the form is shown.
+  const name = props.name || typed;
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const passkey = usePasskey();

@@ -31,8 +31,14 @@ export function Page() {
   );
 }
 
+/** After a way in without the passphrase: the name of the account stays, unless it had none. */
+export function FirstPassphrase({ onDone }: { onDone: () => void }) {
+  const { wraps, name } = useWraps();
+  return wraps.kind === 'loading' ? <Loading /> : <NewPassphrase name={name} onDone={onDone} />;
+}
+
 /** `onDone`: where the way goes on, with a new one or without. */
-export function NewPassphrase(props: { name: string; onDone?: () => void }) {
+function NewPassphrase(props: { name: string; onDone?: () => void }) {
   const [values, setValues] = useState<NewAccount>({ name: props.name, passphrase: '', again: '' });
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [isChanged, setChanged] = useState(false);

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { Button, Empty, Link, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
+import { Button, Empty, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
 import type { Column } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -7,12 +7,12 @@ import { t } from '../../words/translate.ts';
 import { kindText } from '../parts/kinds.ts';
 import { More, STEP } from '../parts/more.tsx';
 import { Ready } from '../parts/ready.tsx';
-import { filterOf, formOf } from './filter.ts';
+import { filterOf, formOf, handOver } from './filter.ts';
 import type { FilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
 import { HowMany } from './how-many.tsx';
 import { Who } from '../administrator/who.tsx';
-import { query } from '../../router/location.ts';
+import { navigate, query } from '../../router/location.ts';
 
 type EventPage = OutputOf<'auditor.events'>;
 type Older = EventPage['next'];
@@ -38,9 +38,15 @@ export function Page() {
       title={t('auditor.events.title')}
       lead={t('auditor.events.lead')}
       actions={
-        <Link kind="secondary" to="/auditor/export">
+        <Button
+          kind="secondary"
+          onClick={() => {
+            handOver(form);
+            navigate('/auditor/export');
+          }}
+        >
           {t('auditor.export.title')}
-        </Link>
+        </Button>
       }
     >
       <FilterFields

@@ -5,8 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
-import { emptyForm, filterOf } from './filter.ts';
-import type { FilterForm } from './filter.ts';
+import { filterOf, takeOver } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
 import { HowMany } from './how-many.tsx';
 
@@ -15,7 +14,7 @@ type Wanted = InputOf<'auditor.export'>;
 
 /** Files for an auditor to keep: tables of events, FHIR AuditEvents, and files that prove themselves. */
 export function Page() {
-  const [form, setForm] = useState<FilterForm>(emptyForm);
+  const [form, setForm] = useState(takeOver);
   // Until one is typed: whom the events are about.
   const [patient, setPatient] = useState<string>();
   // The newest event knows how many came before it.

@@ -17,7 +17,7 @@ export interface FilterForm {
   to: string;
 }
 
-export const emptyForm: FilterForm = {
+const emptyForm: FilterForm = {
   groups: [],
   concerning: '',
   name: '',
@@ -25,6 +25,17 @@ export const emptyForm: FilterForm = {
   from: '',
   to: '',
 };
+
+let handed = emptyForm;
+
+/** From the events to their export, and not in the address: it may have a name. */
+export const handOver = (form: FilterForm): void => void (handed = form);
+
+export function takeOver(): FilterForm {
+  const form = handed;
+  handed = emptyForm;
+  return form;
+}
 
 /** Of an address that leads to the events of one person. */
 export function formOf(search: string): FilterForm {

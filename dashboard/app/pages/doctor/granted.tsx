@@ -8,7 +8,7 @@ import { t } from '../../words/translate.ts';
 import { Advice, useUnread } from '../contact/advice.tsx';
 import { patientText } from '../parts/names.ts';
 import { Ready } from '../parts/ready.tsx';
-import { monthsText } from '../parts/share-period.ts';
+import { exactMonthsText } from '../parts/share-period.ts';
 import { RecordChart } from '../record/chart.tsx';
 import { placeOf } from '../record/place.ts';
 import { issuerText, PrintButton, ShareReceipts } from '../record/receipts.tsx';
@@ -60,8 +60,7 @@ function Share({ share }: { share: SharedGrant }) {
 
 /** From whom, why, until when, and what. */
 function Terms({ share }: { share: SharedGrant }) {
-  const { home, issuerContact, message, purpose, expiresAtMs, categories, months } = share;
-  const when = [monthsText(months), months.includes('all') ? t('clinical.period.all') : ''];
+  const { home, issuerContact, message, purpose, expiresAtMs, periods } = share;
   return (
     <Panel title={t('doctor.granted.from', { name: issuerText(share), home })}>
       {message === '' ? null : (
@@ -75,9 +74,11 @@ function Terms({ share }: { share: SharedGrant }) {
           {t('doctor.granted.until')} <Time atMs={expiresAtMs} />
         </span>
         {issuerContact === '' ? null : <Data>{issuerContact}</Data>}
-        <span>
-          {categoryNames(categories)}: {when.filter((text) => text !== '').join('; ')}
-        </span>
+        {periods.map(({ categories, months }) => (
+          <span key={categories.join()}>
+            {categoryNames(categories)}: {exactMonthsText(months)}
+          </span>
+        ))}
       </p>
     </Panel>
   );

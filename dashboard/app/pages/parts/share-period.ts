@@ -12,6 +12,16 @@ export function monthsText(months: readonly string[]): string {
   return first === last ? first : t('sharing.months', { first, last });
 }
 
+const numberOf = (month: string): number => 12 * Number(month.slice(0, 4)) + Number(month.slice(5));
+
+/** The same with the gaps between them: who reads `2021 to 2026` takes an empty year for one without findings. */
+export function exactMonthsText(months: readonly string[]): string {
+  const dated = months.filter((month) => month !== 'all').toSorted();
+  const runs = Map.groupBy(dated, (month, i) => numberOf(month) - i);
+  const undated = months.includes('all') ? [t('clinical.period.all')] : [];
+  return [...[...runs.values()].map(monthsText), ...undated].join(t('design.comma'));
+}
+
 /** From when a share is, with what goes along from before. */
 export function periodText(share: {
   months: readonly string[];

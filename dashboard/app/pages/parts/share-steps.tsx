@@ -42,9 +42,9 @@ export function shareSteps(recipients: readonly Recipient[], nowMs: number): Ste
 }
 
 export function recipientText({ name, id, speciality, home, role }: Recipient): string {
-  const what =
-    speciality === '' ? t(role === 'researcher' ? 'shell.role.researcher' : 'shell.role.doctor') : speciality;
-  return `${personText(name, id)} (${what}, ${home})`;
+  // A researcher may have a doctor's speciality.
+  const what = role === 'researcher' ? t('shell.role.researcher') : speciality || t('shell.role.doctor');
+  return `${personText(name, id)} (${what}${t('design.comma')}${home})`;
 }
 
 function whoStep(recipients: readonly Recipient[]): Step<ShareValues> {

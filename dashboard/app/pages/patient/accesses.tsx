@@ -18,6 +18,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { AccessLine } from '../../worker/patient/access-lines.ts';
 import type { RefusalLine } from '../../worker/patient/audit.ts';
 import { minuteText } from '../../words/dates.ts';
+import { recordsIn, visitsOf } from '../../worker/patient/visits.ts';
 import { t } from '../../words/translate.ts';
 import { actText, hasSeen } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';
@@ -65,29 +66,6 @@ export function Page() {
 const isShown = (line: AccessLine, filter: Filter): boolean =>
   filter === 'all' || (!line.isOwn && (filter === 'others' || hasSeen(line)));
 
-/** Acts of one visit of one person: a doctor who reads a record opens it in many steps. */
-const VISIT_MS = 30 * 60_000;
-const IN_STEPS = /^access\.(request|search|report(open|search))$/;
-
-/** Lines in a row of each kind that belong to one visit, newest first. */
-function visitsOf(lines: readonly AccessLine[]): AccessLine[][] {
-  const visits: AccessLine[][] = [];
-  const latest = new Map<string, AccessLine[]>();
-  for (const line of lines) {
-    const act = `${line.kind}${line.action}`;
-    const key = `${line.actor}/${act}/${line.grant}`;
-    const visit = latest.get(key);
-    const sinceMs = (visit?.at(-1)?.timeMs ?? Number.POSITIVE_INFINITY) - line.timeMs;
-    if (visit !== undefined && IN_STEPS.test(act) && sinceMs < VISIT_MS) visit.push(line);
-    else {
-      const begun = [line];
-      visits.push(begun);
-      latest.set(key, begun);
-    }
-  }
-  return visits;
-}
-
 function Lines({ lines: all, isWhole }: { lines: readonly AccessLine[]; isWhole: boolean }) {
   const lines = visitsOf(all);
   if (lines.length === 0) {
@@ -117,7 +95,7 @@ function Visit({ lines }: { lines: readonly AccessLine[] }) {
   const [newest] = lines;
   if (newest === undefined) return null;
   const role = ROLES.find((one) => one === newest.actorRole);
-  const records = [...new Set(lines.flatMap((line) => line.records))];
+  const records = recordsIn(lines);
   return (
     <li>
       {lines.length === 1 ? (

@@ -8,8 +8,9 @@ import { useAction } from '../../state/use-action.ts';
 import type { ImportReport } from '../../worker/patient/import.ts';
 import { numberText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
+import { EarlierImport } from './import-last.tsx';
 import { LeftOutTable } from './import-left-out.tsx';
-import { FileOverview } from './import-overview.tsx';
+import { FileKinds, FileOverview } from './import-overview.tsx';
 import { hasQuestions, ImportQuestions, isWhoseClear } from './import-questions.tsx';
 import { Report } from './import-report.tsx';
 
@@ -44,11 +45,11 @@ function useImport() {
     const next = await take.run({ file: chosen, answers: said, ...resume, isAgain: undoneAt !== undefined });
     if (next !== undefined) setReport(next);
   };
-  const takeBack = async (before: ImportReport): Promise<void> => {
+  const takeBack = async (before: Pick<ImportReport, 'ids' | 'withdrawn'>): Promise<void> => {
     const done = await undo.run(before);
     if (done === undefined) return;
     // Stopped in the middle: the rest is still there to take back.
-    setReport(done.left.length === 0 ? undefined : { ...before, ids: done.left, withdrawn: [] });
+    setReport(done.left.length === 0 ? undefined : report && { ...report, ids: done.left, withdrawn: [] });
     if (done.left.length === 0) setUndoneAt(done.height);
   };
   return { look, take, undo, file, answers, overview, report, undoneAt, lookAt, choose, store, takeBack };
@@ -96,6 +97,9 @@ export function ImportFile() {
         </Outcome>
       )}
       <Buttons one={one} />
+      {file === undefined && one.undoneAt === undefined ? (
+        <EarlierImport isBusy={undo.isRunning} onUndo={(last) => void one.takeBack(last)} />
+      ) : null}
     </form>
   );
 }
@@ -116,7 +120,8 @@ function Understood({ one, overview }: { one: ReturnType<typeof useImport>; over
           onAnswer={(said) => void one.lookAt(file, said)}
         />
       ) : null}
-      <LeftOutTable rows={overview.leftOut} />
+      <FileKinds kinds={overview.kinds} />
+      {isAsking && overview.records === 0 ? null : <LeftOutTable rows={overview.leftOut} />}
     </Box>
   );
 }

@@ -1,4 +1,5 @@
 import { Data, Notice, Table } from '../../design/index.ts';
+import { unitName } from '#node/records';
 import type { ImportOverview } from '#node/records';
 import { numberText } from '../../words/dates.ts';
 import type { WordKey } from '../../words/loaders.ts';
@@ -51,53 +52,62 @@ function failureText({ code, line }: NonNullable<ImportOverview['failure']>): st
 
 /** What was understood of a file, before anything of it is stored. */
 export function FileOverview({ overview, isAsking }: { overview: ImportOverview; isAsking: boolean }) {
-  const { records, kinds, people, failure } = overview;
+  const { records, people, failure } = overview;
   const others = people.filter(({ isOther }) => isOther === true);
   const namesOf = (some: People): string => some.map((one) => nameIn(people, one)).join(t('design.comma'));
   const title =
     records > 0 ? 'patient.import.found' : isAsking ? 'patient.import.open' : 'patient.import.nothing';
   return (
-    <div class="stack">
-      <Notice tone={records === 0 && !isAsking ? 'halt' : 'plain'} title={t(title, { count: records })}>
-        {people.length === 0 ? null : (
-          <p>
-            {t('patient.import.about')} <Data>{namesOf(people)}</Data>
-          </p>
-        )}
-        {others.length === 0 ? null : (
-          <p>
-            {t('patient.import.others')} <Data>{namesOf(others)}</Data>
-          </p>
-        )}
-        {failure === undefined ? null : <p>{failureText(failure)}</p>}
-      </Notice>
-      {kinds.length === 0 ? null : (
-        <Table
-          caption={t('patient.import.kinds')}
-          rows={kinds}
-          keyOf={({ what, unit }) => `${what} ${unit ?? ''}`}
-          columns={[
-            {
-              id: 'what',
-              label: t('patient.import.what'),
-              isHead: true,
-              cell: ({ what, unit }) => {
-                const word = unit === undefined ? TYPE_WORDS.get(what) : undefined;
-                return word === undefined ? <Data>{what}</Data> : t(word);
-              },
-            },
-            { id: 'count', label: t('patient.import.count'), cell: ({ count }) => numberText(count) },
-            { id: 'unit', label: t('patient.import.unit'), cell: ({ unit }) => <Data>{unit ?? ''}</Data> },
-            {
-              id: 'time',
-              label: t('patient.import.range'),
-              cell: ({ first, last }) => (
-                <Data>{day(first) === day(last) ? day(first) : `${day(first)} – ${day(last)}`}</Data>
-              ),
-            },
-          ]}
-        />
+    <Notice
+      tone={others.length > 0 || (records === 0 && !isAsking) ? 'halt' : 'plain'}
+      title={t(title, { count: records })}
+    >
+      {people.length === 0 ? null : (
+        <p>
+          {t('patient.import.about')} <Data>{namesOf(people)}</Data>
+        </p>
       )}
-    </div>
+      {others.length === 0 ? null : (
+        <p>
+          {t('patient.import.others')} <Data>{namesOf(others)}</Data>
+        </p>
+      )}
+      {failure === undefined ? null : <p>{failureText(failure)}</p>}
+    </Notice>
+  );
+}
+
+/** How many records of each kind, and from when. */
+export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
+  return kinds.length === 0 ? null : (
+    <Table
+      caption={t('patient.import.kinds')}
+      rows={kinds}
+      keyOf={({ what, unit }) => `${what} ${unit ?? ''}`}
+      columns={[
+        {
+          id: 'what',
+          label: t('patient.import.what'),
+          isHead: true,
+          cell: ({ what, unit }) => {
+            const word = unit === undefined ? TYPE_WORDS.get(what) : undefined;
+            return word === undefined ? <Data>{what}</Data> : t(word);
+          },
+        },
+        { id: 'count', label: t('patient.import.count'), cell: ({ count }) => numberText(count) },
+        {
+          id: 'unit',
+          label: t('patient.import.unit'),
+          cell: ({ unit }) => <Data>{unitName(unit ?? '')}</Data>,
+        },
+        {
+          id: 'time',
+          label: t('patient.import.range'),
+          cell: ({ first, last }) => (
+            <Data>{day(first) === day(last) ? day(first) : `${day(first)} – ${day(last)}`}</Data>
+          ),
+        },
+      ]}
+    />
   );
 }

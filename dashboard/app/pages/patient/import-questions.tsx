@@ -48,7 +48,9 @@ function openIn(overview: ImportOverview, answers: ImportAnswers): Open {
           ? []
           : people.map((one) => ({
               value: one.id,
-              label: [nameIn(people, one), one.born].filter(Boolean).join(', '),
+              label: [nameIn(people, one), one.born, one.isOther === true && t('patient.import.not-you')]
+                .filter(Boolean)
+                .join(t('design.comma')),
             })),
   };
 }
@@ -82,6 +84,15 @@ function answersWith(before: ImportAnswers, open: Open, said: Said): ImportAnswe
   };
 }
 
+function problemsOf(open: Open, said: Said): Problem[] {
+  const isNobody = open.people.length > 0 && said.people.length === 0;
+  const isNoZone = open.zone && zoneOf(said.zone) === undefined;
+  return [
+    ...(isNoZone ? [{ field: 'import-zone', text: t('patient.import.wrong.zone') }] : []),
+    ...(isNobody ? [{ field: 'import-people', text: t('patient.import.wrong.people') }] : []),
+  ];
+}
+
 /** Asks once for the whole file what it leaves open. */
 export function ImportQuestions({
   overview,
@@ -102,9 +113,9 @@ export function ImportQuestions({
   });
   const [problems, setProblems] = useState<Problem[]>([]);
   const answer = (): void => {
-    const isWrong = open.zone && zoneOf(said.zone) === undefined;
-    setProblems(isWrong ? [{ field: 'import-zone', text: t('patient.import.wrong.zone') }] : []);
-    if (!isWrong) onAnswer(answersWith(answers, open, said));
+    const found = problemsOf(open, said);
+    setProblems(found);
+    if (found.length === 0) onAnswer(answersWith(answers, open, said));
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
@@ -134,6 +145,7 @@ export function ImportQuestions({
           values={said.people}
           onChange={(people) => setSaid({ ...said, people })}
           choices={open.people}
+          problems={problems}
         />
       )}
       <div class="actions">

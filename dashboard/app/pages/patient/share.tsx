@@ -1,6 +1,6 @@
 import '../record/record.css';
 import { useMemo, useState } from 'preact/hooks';
-import { CommitLine, Empty, Link, Notice, Page as Frame, Steps } from '../../design/index.ts';
+import { CommitLine, Data, Empty, Link, Notice, Page as Frame, Steps } from '../../design/index.ts';
 import { navigate, query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -40,16 +40,32 @@ function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
   };
   if (done !== undefined) return <Shared {...done} />;
   return (
-    <Steps
-      steps={shareSteps(recipients, nowMs)}
-      initial={initial}
-      submitLabel={t('sharing.new.sign')}
-      onSubmit={(values) => void submit(values)}
-      isBusy={share.isRunning}
-      onCancel={() => navigate('/patient/sharing')}
-      beforeSubmit={(values) => <Before values={values} recipients={recipients} />}
-      outcome={<Outcome of={share} working={t('design.commit.waiting')} />}
-    />
+    <>
+      {request === undefined ? null : <Asked id={request} />}
+      <Steps
+        steps={shareSteps(recipients, nowMs)}
+        initial={initial}
+        submitLabel={t('sharing.new.sign')}
+        onSubmit={(values) => void submit(values)}
+        isBusy={share.isRunning}
+        onCancel={() => navigate('/patient/sharing')}
+        beforeSubmit={(values) => <Before values={values} recipients={recipients} />}
+        outcome={<Outcome of={share} working={t('design.commit.waiting')} />}
+      />
+    </>
+  );
+}
+
+/** What was asked for stays in sight while it is answered. */
+function Asked({ id }: { id: string }) {
+  const request = useCall('patient.request', { id });
+  if (request.kind !== 'ready' || request.value.message === '') return null;
+  return (
+    <Notice title={t('patient.share.asked')}>
+      <p class="said">
+        <Data>{request.value.message}</Data>
+      </p>
+    </Notice>
   );
 }
 
@@ -60,7 +76,9 @@ function Before({ values, recipients }: { values: ShareValues; recipients: reado
   return (
     <Notice title={t('sharing.new.before')}>
       <p>{t('patient.share.before.does', { name, date })}</p>
-      <p>{t('patient.share.before.name')}</p>
+      {found?.role === 'doctor' && values.purpose !== 'HRESCH' ? (
+        <p>{t('patient.share.before.name')}</p>
+      ) : null}
       <p>{t('patient.share.before.revoke')}</p>
       <p>
         <strong>{t('sharing.new.before.not')}</strong>

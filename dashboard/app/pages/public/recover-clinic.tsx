@@ -9,13 +9,13 @@ import {
   Form,
   Heading,
   Loading,
+  Notice,
   Outcome,
   Page as Frame,
   Summary,
   TextField,
 } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
-import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
@@ -31,7 +31,7 @@ export function Page() {
   return (
     <Frame title={t('public.recover.clinic')} lead={t('public.recover.clinic.lead')}>
       <ol class="numbered">
-        {(['link', 'one', 'two', 'three', 'four'] as const).map((step) => (
+        {(['link', 'one', 'two', 'three', 'four', 'five'] as const).map((step) => (
           <li key={step}>{t(`public.recover.clinic.${step}`)}</li>
         ))}
       </ol>
@@ -68,7 +68,7 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
     if (!isWrong) onMade(await request.run({ person: number }));
   };
   return (
-    <Form onSubmit={submit} problems={problems}>
+    <Form onSubmit={submit} problems={linked === '' ? problems : []}>
       {linked === '' ? (
         <TextField
           name="number"
@@ -95,6 +95,7 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
 
 function Made({ made }: { made: NewKeys }) {
   const [isSaved, setSaved] = useState(false);
+  const [isDone, setDone] = useState(false);
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const file = async () => {
     setSaved(true);
@@ -108,8 +109,20 @@ function Made({ made }: { made: NewKeys }) {
   // Without the file all of this was for nothing, and it is made only once.
   const leave = (): void =>
     isSaved
-      ? navigate('/')
+      ? setDone(true)
       : setProblems([{ field: 'recovery-file', text: t('public.recover.clinic.unsaved') }]);
+  if (isDone) {
+    return (
+      <Outcome>
+        <Notice tone="good" title={t('public.recover.clinic.next')}>
+          <p>{t('public.recover.clinic.two')}</p>
+          <p>
+            {t('public.recover.clinic.fingerprint')}: <Data isCode>{made.fingerprint}</Data>
+          </p>
+        </Notice>
+      </Outcome>
+    );
+  }
   return (
     <>
       <ErrorSummary problems={problems} />

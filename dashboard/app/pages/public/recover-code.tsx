@@ -14,7 +14,7 @@ import type { Problem } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { t } from '../../words/translate.ts';
-import { NewPassphrase } from '../account/passphrase.tsx';
+import { FirstPassphrase } from '../account/passphrase.tsx';
 import { arrive } from './arrival.ts';
 import type { Entry } from './unlock-form.tsx';
 import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
@@ -26,7 +26,7 @@ export function Page() {
     return (
       <Outcome>
         <Frame title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
-          <NewPassphrase name="" onDone={() => arrive(entry)} />
+          <FirstPassphrase onDone={() => arrive(entry)} />
         </Frame>
       </Outcome>
     );

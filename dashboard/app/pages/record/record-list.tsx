@@ -83,9 +83,17 @@ export function Listed(props: { place: Place; category: string; words?: string }
               />
             ) : (
               <>
-                <Empty
-                  title={t(place.reader === 'colleague' ? 'record.list.unshared' : 'record.list.empty')}
-                />
+                {words === '' ? (
+                  <Empty
+                    title={t(place.reader === 'colleague' ? 'record.list.unshared' : 'record.list.empty')}
+                  />
+                ) : (
+                  <Empty
+                    title={t(place.reader === 'colleague' ? 'record.list.unshared' : 'record.list.no-words')}
+                  >
+                    <p>{t('record.list.no-words.text')}</p>
+                  </Empty>
+                )}
                 <ProofLine {...chart.proof} />
               </>
             )}

@@ -1,7 +1,7 @@
 import { encode, toHex, utf8 } from '#crypto';
 import { ClientError } from '#node/client';
 import type { CallOptions, PhrClient } from '#node/client';
-import { auditEventsOf, encodeResource } from '#node/records';
+import { auditEventsOf, csvCell, encodeResource } from '#node/records';
 import { idOf } from '../directory.ts';
 import { everyInstitution } from '../institutions.ts';
 import { allFitting } from './events.ts';
@@ -42,9 +42,10 @@ const COLUMNS: Record<string, (line: EventLine) => string | number | null | unde
   emergency: ({ emergency }) => emergency,
   records: ({ records }) => records,
   code: ({ code }) => code,
+  senderName: ({ sender }) => (sender.role === 'patient' ? '' : csvCell(sender.name)),
 };
 
-/** Events that fit, as RFC 4180: ids, numbers, times and kinds of a fixed list, so nothing that a table would execute. */
+/** Events that fit, as RFC 4180: but for the names of professionals, ids, numbers, times and kinds of a fixed list. */
 async function exportCsv(
   client: PhrClient,
   filter: EventFilter,

@@ -32,7 +32,8 @@ export interface SharedGrant {
   state: ShareState;
   threshold: number;
   categories: string[];
-  months: string[];
+  /** Categories that have the same months, with these in order: what still holds comes along from further back. */
+  periods: { categories: string[]; months: string[] }[];
   /** v3-ActReason, or what the issuer wrote. */
   purpose: string;
 }
@@ -91,9 +92,20 @@ async function shareLine(
     state: stateOf(parts.find((part) => stateOf(part) === 'running') ?? grant),
     threshold: grant.threshold,
     categories: [...new Set(compartments.map(({ category }) => category))],
-    months: [...new Set(compartments.map(({ period }) => period))].toSorted(),
+    periods: periodsOf(compartments),
     purpose: purposeOf(terms?.purpose ?? '')?.code ?? terms?.purpose ?? '',
   };
+}
+
+function periodsOf(compartments: readonly { category: string; period: string }[]): SharedGrant['periods'] {
+  const each = [...Map.groupBy(compartments, ({ category }) => category)].map(([category, own]) => ({
+    category,
+    months: [...new Set(own.map(({ period }) => period))].toSorted(),
+  }));
+  return [...Map.groupBy(each, ({ months }) => months.join()).values()].map((same) => ({
+    categories: same.map(({ category }) => category),
+    months: same[0]?.months ?? [],
+  }));
 }
 
 /** Says what was opened under a share in this sign-in, and again after each opening, until the page is left. */

@@ -16,6 +16,7 @@ export const patientCalls = {
   'patient.discard-upload': lazy(async () => (await import('./uploads.ts')).discardUpload),
   'patient.look-at-file': lazy(async () => (await import('./import.ts')).lookAtFile),
   'patient.undo-import': lazy(async () => (await import('./import.ts')).undoImport),
+  'patient.last-import': lazy(async () => (await import('./import.ts')).lastImport),
   'patient.import': lazy(async () => (await import('./import.ts')).importFile),
   'patient.download': lazy(async () => (await import('./download.ts')).downloadAll),
   'patient.audit': lazy(async () => (await import('./audit.ts')).audit),

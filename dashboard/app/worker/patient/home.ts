@@ -5,6 +5,7 @@ import type { ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../context.ts';
 import { auditLines } from './access-lines.ts';
 import type { AccessLine } from './access-lines.ts';
+import { recordsIn, visitsOf } from './visits.ts';
 import { openRequests } from '../request.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
@@ -27,16 +28,15 @@ const LINES_LOOKED_AT = 50;
 
 export async function home(context: WorkerContext): Promise<HomeView> {
   const self = selfOf(context);
-  const { client, patient, options } = self;
+  const { client, options } = self;
   const [found, audit] = await Promise.all([waitingFor(self), auditLines(self, LINES_LOOKED_AT)]);
-  const byOthers = audit.lines.filter(
-    // What one did in a row is one visit.
-    ({ actor }, i) => actor !== toHex(patient) && actor !== audit.lines[i - 1]?.actor,
-  );
+  const visits = visitsOf(audit.lines.filter(({ isOwn }) => !isOwn)).slice(0, 5);
   return {
     proof: await proofAt(client, audit.height, options),
     ...found,
-    accesses: byOthers.slice(0, 5),
+    accesses: visits.flatMap((visit) =>
+      visit.slice(0, 1).map((newest) => ({ ...newest, records: recordsIn(visit) })),
+    ),
     accessCount: audit.lines.length + audit.older,
     isWhole: audit.older === 0,
   };

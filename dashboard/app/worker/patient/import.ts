@@ -13,10 +13,12 @@ import { knownPatients, restore, withdraw } from '#node/client';
 import type { UploadedRecord, UploadRecord } from '#node/client';
 import { institutionsOf } from '../institutions.ts';
 import type { WorkerContext } from '../context.ts';
+import { keepView, lastView } from '../last-view.ts';
 import { openedOf } from '../record/chart.ts';
 import { keep } from '../record/keep-summary.ts';
 import { selfOf, subjectOf } from '../self.ts';
 import { prepared, uploadOnce } from '../record/writing.ts';
+import { writeDemographicsOnce } from './demographics.ts';
 
 /** How far a file has come. Plain data: the page keeps it and gives it back to go on. */
 export interface ImportReport {
@@ -70,6 +72,22 @@ export async function lookAtFile(context: WorkerContext, input: LookInput): Prom
   });
 }
 
+/** What the newest import stored, so that it can be taken back later and on another device. */
+export interface LastImport extends Pick<ImportReport, 'ids' | 'withdrawn'> {
+  /** Of the file. */
+  name: string;
+  atMs: number;
+}
+const LAST = 'last-import';
+const isLeft = ({ ids, withdrawn }: Pick<LastImport, 'ids' | 'withdrawn'>): boolean =>
+  ids.length + withdrawn.length > 0;
+
+/** Null when nothing of it is left. */
+export async function lastImport(context: WorkerContext): Promise<LastImport | null> {
+  const last = await lastView<LastImport>(context.signedIn().client, LAST);
+  return last !== undefined && isLeft(last) ? last : null;
+}
+
 /** Records that one erasure takes (`record.erase`). */
 const ERASED_MAX = 64;
 
@@ -90,6 +108,8 @@ export async function undoImport(
     left = left.slice(ERASED_MAX);
     context.progress({ what: 'erased', done: all.length - left.length, total: all.length });
   }
+  const last = await lastView<LastImport>(self.client, LAST);
+  keepView(self.client, LAST, { ...last, ids: left, withdrawn: [] });
   await keep(self);
   return { left, height };
 }
@@ -102,6 +122,19 @@ const REJECTS_LISTED_MAX = 200;
  * report says where to go on: nothing is stored twice, and nothing is counted twice.
  */
 export async function importFile(context: WorkerContext, input: ImportInput): Promise<ImportReport> {
+  const self = selfOf(context);
+  // First: else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
+  await writeDemographicsOnce(self);
+  const { name } = input.file;
+  const last = await lastView<LastImport>(self.client, LAST);
+  const isAgain = input.isAgain === true || (last?.name === name && !isLeft(last));
+  const report = await storeFile(context, { ...input, isAgain });
+  const { ids, withdrawn } = report;
+  if (isLeft(report)) keepView(self.client, LAST, { name, atMs: Date.now(), ids, withdrawn });
+  return report;
+}
+
+async function storeFile(context: WorkerContext, input: ImportInput): Promise<ImportReport> {
   const self = selfOf(context);
   const { format, items } = await opened(input, subjectOf(self), context.signal);
   let report: ImportReport =

@@ -95,7 +95,7 @@ export const words = {
   'account.passphrase.changed': 'The passphrase was changed',
   'account.passphrase.changed.text':
     'From now on only the new one opens your account. Passkeys and the recovery code go on.',
-  'account.taken.title': 'Somebody is getting your account for new keys',
+  'account.taken.title': 'Somebody has asked to recover your account',
   'account.taken.text':
     'An administrator of your institution has started a recovery. If it was you who asked for it, do nothing. If not, stop it now, and ask the office. It can be finished from',
   'account.taken.stop': 'Stop it: it was not me',

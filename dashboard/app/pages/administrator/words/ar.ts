@@ -290,7 +290,7 @@ export const words: Translation<typeof en> = {
   'administrator.recovery.file.large': 'هذا الملف أكبر من أن يكون طلبا',
   'administrator.recovery.fingerprint': 'حروف المفاتيح الجديدة',
   'administrator.recovery.compare':
-    'قارن هذه الحروف بما يعرضه الشخص على شاشته، ووجهه بوثيقة. دون الاثنين لا تتابع.',
+    'قارن هذه الحروف بما كتبه الشخص أو يعرضه عليك، ووجهه بوثيقة. دون الاثنين لا تتابع.',
   'administrator.recovery.submit': 'ابدأ الاستعادة',
   'administrator.recovery.open': 'الاستعادات الجارية',
   'administrator.recovery.none': 'لا شيء.',

@@ -308,7 +308,7 @@ export const words = {
   'administrator.recovery.file.large': 'This file is too large to be a request',
   'administrator.recovery.fingerprint': 'Letters of the new keys',
   'administrator.recovery.compare':
-    'Compare these letters with what the person shows you on their own screen, and their face with a document. Without both, do not go on.',
+    'Compare these letters with those that the person has written down or shows you, and their face with a document. Without both, do not go on.',
   'administrator.recovery.submit': 'Start the recovery',
   'administrator.recovery.open': 'Recoveries that run',
   'administrator.recovery.none': 'None.',

@@ -43,7 +43,7 @@ export const words: Translation<typeof en> = {
   'auditor.activity.who': 'من',
   'auditor.activity.patients': 'المرضى',
   'auditor.activity.records': 'السجلات',
-  'auditor.activity.night': 'ليلا',
+  'auditor.activity.night': 'مرات في الليل',
   'auditor.activity.stands-out': 'أكثر بكثير من غيره',
   'auditor.activity.empty': 'لم يقرأ أحد سجلات غيره بعد',
   'auditor.activity.empty.text': 'يظهر هنا كل من يفتح سجلا لغيره.',

@@ -42,7 +42,7 @@ export const words = {
   'auditor.activity.who': 'Who',
   'auditor.activity.patients': 'Patients',
   'auditor.activity.records': 'Records',
-  'auditor.activity.night': 'At night',
+  'auditor.activity.night': 'Times at night',
   'auditor.activity.stands-out': 'far more than others',
   'auditor.activity.empty': 'Nobody has read records of others yet',
   'auditor.activity.empty.text': 'Whoever opens a record of somebody else appears here.',

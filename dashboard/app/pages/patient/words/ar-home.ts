@@ -69,7 +69,7 @@ export const words: Translation<typeof en> = {
   'patient.act.grant.refuse': 'رفض {name} طلبا',
   'patient.act.grant.create': 'شارك {name} مع {subject}',
   'patient.act.grant.revoke': 'استرجع {name} مشاركة',
-  'patient.act.keyring.update': 'جدّد {name} المفاتيح',
+  'patient.act.keyring.update': 'جدّد {name} من يستطيع فتح سجلك',
   'patient.act.assignment.request': 'طلب {name} رعاية {subject}',
   'patient.act.assignment.create': 'اقترح {name} أن يكون {subject} طبيبك',
   'patient.act.assignment.accept': 'قبل {name} أن يكون {subject} الطبيب',

@@ -63,6 +63,7 @@ export const sharingWords: Translation<typeof en> = {
   'patient.sharing.what': 'ماذا',
   'patient.sharing.why': 'لماذا',
   'patient.share.before.does': 'يستطيع {name} البحث في ما حددته وفتحه حتى {date}. يكتب كل فتح سطرا تراه.',
+  'patient.share.asked': 'ما طُلب منك',
   'patient.share.before.name': 'يعرف الطبيب أيضا اسمك وتاريخ ميلادك.',
   'patient.share.before.revoke': 'تستطيع استرجاعه في أي وقت؛ ولا يُفتح شيء بعدها.',
   'patient.share.done': 'تمت المشاركة.',

@@ -48,7 +48,7 @@ export const words = {
   'patient.act.grant.refuse': '{name} refused a request',
   'patient.act.grant.create': '{name} shared with {subject}',
   'patient.act.grant.revoke': '{name} took a share back',
-  'patient.act.keyring.update': '{name} renewed keys',
+  'patient.act.keyring.update': '{name} renewed who can open your record',
   'patient.act.assignment.request': '{name} asked for the care by {subject}',
   'patient.act.assignment.create': '{name} proposed {subject} as your doctor',
   'patient.act.assignment.accept': '{name} accepted {subject} as doctor',

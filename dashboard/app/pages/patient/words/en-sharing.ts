@@ -59,6 +59,7 @@ export const sharingWords = {
   'patient.sharing.why': 'Why',
   'patient.share.before.does':
     '{name} can search and open what you ticked until {date}. Every opening writes a line that you see.',
+  'patient.share.asked': 'What you were asked for',
   'patient.share.before.name': 'A doctor also learns your name and date of birth.',
   'patient.share.before.revoke': 'You can take it back at any time; then nothing more opens.',
   'patient.share.done': 'Shared.',

@@ -98,6 +98,9 @@ export const pageWords: Translation<typeof en> = {
   'public.recover.clinic.three':
     'يبدأ مسؤول الاستعادة. خلال سبعة أيام يستطيع أي شخص ما زال يملك مفاتيحك القديمة إيقافها.',
   'public.recover.clinic.four': 'يتمها مسؤول ثان. بعدها يفتح رمز الاستعادة الجديد حسابك.',
+  'public.recover.clinic.five':
+    'تُفتح سجلاتك السابقة من جديد عندما يفتحها للمفاتيح الجديدة من لا تزال لديه مفاتيحها، مثل طبيبك المسؤول.',
+  'public.recover.clinic.next': 'التالي: اذهب إلى المكتب',
   'public.recover.clinic.number': 'افتح الرابط أو الصقه هنا. ويصلح رقم حسابك أيضا.',
   'public.recover.clinic.linked': 'جئت برابط مؤسستك: حسابك معروف.',
   'public.recover.clinic.action': 'اصنع مفاتيح جديدة',

@@ -104,6 +104,9 @@ export const pageWords = {
     'An administrator starts the recovery. For seven days anybody who still has your old keys can stop it.',
   'public.recover.clinic.four':
     'A second administrator finishes it. Then your new recovery code opens your account.',
+  'public.recover.clinic.five':
+    'Your earlier records open again when somebody who still has their keys, such as your doctor in charge, opens them to the new ones.',
+  'public.recover.clinic.next': 'Next: go to the office',
   'public.recover.clinic.number': 'Open the link, or paste it here. The number of your account works too.',
   'public.recover.clinic.linked': 'You came by the link of your institution: your account is known.',
   'public.recover.clinic.action': 'Make new keys',

@@ -19,6 +19,8 @@ export const words: Translation<typeof en> = {
     few: 'أظهر سجلات أقدم (بقي {count})',
     other: 'أظهر سجلات أقدم (بقي {count})',
   },
+  'record.list.no-words': 'لا مدخل فيه هذه الكلمات',
+  'record.list.no-words.text': 'قد يرد الدواء أو النتيجة باسم آخر. انظر الملخص أيضا.',
   'record.list.empty': 'لا شيء من هذا النوع في السجل',
   'record.list.list': 'السجلات، الأحدث أولا',
   'record.list.by': 'كتبه {name}',

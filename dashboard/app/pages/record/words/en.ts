@@ -10,6 +10,9 @@ export const words = {
     other: '{count} more records are being opened',
   },
   'record.list.earlier': { one: 'Show one earlier record', other: 'Show earlier records ({count} left)' },
+  'record.list.no-words': 'No entry has these words',
+  'record.list.no-words.text':
+    'A medicine or a finding may stand under another name. Look at the summary as well.',
   'record.list.empty': 'Nothing of this kind is in the record',
   'record.list.list': 'Records, newest first',
   'record.list.by': 'by {name}',

@@ -1,0 +1,29 @@
+import type { AccessLine } from './access-lines.ts';
+
+/** Acts of one visit of one person: a doctor who reads a record opens it in many steps. */
+const VISIT_MS = 30 * 60_000;
+const IN_STEPS = /^access\.(request|search|report(open|search))$/;
+
+/** Lines in a row of each kind that belong to one visit, newest first. */
+export function visitsOf(lines: readonly AccessLine[]): AccessLine[][] {
+  const visits: AccessLine[][] = [];
+  const latest = new Map<string, AccessLine[]>();
+  for (const line of lines) {
+    const act = `${line.kind}${line.action}`;
+    const key = `${line.actor}/${act}/${line.grant}`;
+    const visit = latest.get(key);
+    const sinceMs = (visit?.at(-1)?.timeMs ?? Number.POSITIVE_INFINITY) - line.timeMs;
+    if (visit !== undefined && IN_STEPS.test(act) && sinceMs < VISIT_MS) visit.push(line);
+    else {
+      const begun = [line];
+      visits.push(begun);
+      latest.set(key, begun);
+    }
+  }
+  return visits;
+}
+
+/** Each once. */
+export const recordsIn = (visit: readonly AccessLine[]): string[] => [
+  ...new Set(visit.flatMap(({ records }) => records)),
+];
