@@ -67,7 +67,7 @@ describe('an account', () => {
     await register(page);
     code = (await page.locator('#recovery-code span').allTextContents()).join('-');
     expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(code)).id).toHaveLength(32);
-    await page.getByLabel('I have printed the code').check();
+    await page.getByLabel(say('public.sheet.kept')).check();
     await page.getByRole('button', { name: say('design.continue') }).click();
     await heading(page, 'My application').waitFor();
     // Nobody applies twice by going back.
@@ -284,7 +284,7 @@ describe('sessions', () => {
     const lock = page.getByRole('dialog', { name: say('shell.locked.title') });
     await lock.waitFor();
     // Blur can be lifted by whoever sits there: what was on the page is not there any more.
-    await lock.getByText('Your account was closed').waitFor();
+    await lock.getByText(say('shell.locked.closed')).waitFor();
     expect(await page.locator('main').innerHTML()).toBe('');
     await lock.getByLabel(say('account.name.label')).fill(NAME);
     await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);

@@ -99,7 +99,7 @@ describe('what people type into a browser', () => {
     await next(page);
     await button(page, 'Apply');
     await page.getByRole('heading', { level: 1, name: say('public.registered.title') }).waitFor();
-    await page.getByLabel('I have printed the code').check();
+    await page.getByLabel(say('public.sheet.kept')).check();
     await next(page);
     patient = (await page.locator('.copy-code code').innerText()).trim();
     await world.approve(patient);

@@ -241,7 +241,10 @@ describe('a doctor in charge', () => {
     await bob.getByText('1 record was opened').waitFor();
     expect(await objections(bob)).toEqual([]);
     await bob.getByRole('tab', { name: say('doctor.granted.reply') }).click();
-    await type(bob.getByLabel('Your answer to Alice Brunner'), 'Stop the spironolactone.');
+    await type(
+      bob.getByLabel(say('contact.advice.text', { name: 'Alice Brunner' })),
+      'Stop the spironolactone.',
+    );
     await press(bob, say('contact.advice.send'));
     await bob.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await bob.waitForFunction(() => !document.title.startsWith('('));
@@ -275,7 +278,9 @@ describe('a doctor in charge', () => {
     // His answer has come from his institution to hers, is counted, and goes into the record.
     await go(alice, '/doctor');
     await alice.getByRole('link', { name: '1 answer from a colleague' }).click();
-    await alice.locator('summary', { hasText: 'Answer from Bob Okoye' }).press('Enter');
+    await alice
+      .locator('summary', { hasText: say('contact.advice.answers', { name: 'Bob Okoye' }) })
+      .press('Enter');
     await alice.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await alice.waitForFunction(() => !document.title.startsWith('('));
     expect(await objections(alice)).toEqual([]);
@@ -314,7 +319,7 @@ describe('a doctor in charge', () => {
     // Something of her was shared with him before.
     await bob.getByLabel(say('doctor.request.patient')).fill('maria kel');
     await bob.getByRole('button', { name: 'KELLER, Maria' }).click();
-    await bob.getByLabel('Alice Brunner (north), in charge of the patient').check();
+    await bob.getByLabel(say('doctor.request.to.doctor', { name: 'Alice Brunner', home: 'north' })).check();
     await bob.getByLabel(say('doctor.request.message')).fill('Second opinion on the potassium.');
     await bob.getByRole('button', { name: say('doctor.request.action') }).click();
     await bob.getByText(say('doctor.request.done')).waitFor();
@@ -380,7 +385,7 @@ describe('a doctor in charge', () => {
       expect.arrayContaining(['emergency.request', 'emergency.countersign']),
     );
     await bob.getByRole('button', { name: say('sharing.emergency.end') }).click();
-    await bob.getByText('Emergency access is running').waitFor({ state: 'detached' });
+    await bob.getByText(say('doctor.emergency.running')).waitFor({ state: 'detached' });
     await bob.context().close();
   });
 

@@ -87,7 +87,9 @@ describe('an emergency at night, with one node dead', () => {
     await press(vouching, say('administrator.emergency.countersign'));
     await press(vouching.getByRole('dialog'), 'Vouch for it');
     await of(bob).getByText(say('doctor.emergency.running')).waitFor();
-    await of(bob).getByText('It ends by itself in 4 hours.').waitFor();
+    await of(bob)
+      .getByText(say('doctor.emergency.left.hours', { count: 4 }))
+      .waitFor();
   });
 
   it('opens the summary through three institutions, and says which one was missing', async () => {
@@ -111,7 +113,7 @@ describe('an emergency at night, with one node dead', () => {
     expect(await list.innerText()).toContain('open');
     expect(await list.innerText()).toContain(REASON);
     await arrive(page, '/patient/accesses');
-    await page.getByText(/Bob Whitfield asked for emergency access/).waitFor();
+    await page.getByText(say('patient.act.emergency.request', { name: 'Bob Whitfield' })).waitFor();
     await page.context().close();
   });
 
@@ -125,7 +127,7 @@ describe('an emergency at night, with one node dead', () => {
     await type(lock.getByLabel(say('public.sign-in.passphrase')), PASSPHRASE);
     await activate(lock.getByRole('button', { name: say('shell.locked.action') }));
     await lock.waitFor({ state: 'detached' });
-    await page.getByText('Emergency access is running').waitFor({ state: 'detached' });
+    await page.getByText(say('doctor.emergency.running')).waitFor({ state: 'detached' });
     await page.getByText(say('sharing.emergency.phase.over'), { exact: true }).waitFor();
     expect(await page.getByRole('button', { name: say('doctor.emergency.open') }).count()).toBe(0);
   });

@@ -71,7 +71,7 @@ describe('a guardian', () => {
     await arrive(page, '/patient/guardians');
     const mine = page.getByRole('region', { name: say('ties.guardian.mine') });
     await mine.getByText('ROTH, Gwen').waitFor();
-    await mine.getByText('This guardian has no keys yet').waitFor();
+    await mine.getByText(say('ties.guardian.keys.none')).waitFor();
     expect(await objections(page)).toEqual([]);
 
     const hers = await time.window('north');
@@ -96,7 +96,11 @@ describe('a guardian', () => {
 
     await arrive(page, '/patient/accesses');
     // Who it is, and the reading: one visit, however many steps it took.
-    await page.locator('.line-title', { hasText: 'ROTH, Gwen opened 2 of your records' }).waitFor();
+    await page
+      .locator('.line-title', {
+        hasText: say('patient.act.access.report.open', { name: 'ROTH, Gwen', count: 2 }),
+      })
+      .waitFor();
     await page.context().close();
 
     await arrive(hers, '/patient/guardians');

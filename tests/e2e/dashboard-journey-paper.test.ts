@@ -36,7 +36,7 @@ describe('from registration to the end of a delegation', () => {
     const applied = await applyAsPatient(maria, { account: 'maria', family: 'Keller', given: 'Maria' });
     mariaId = applied.id;
     first = await administratorAt(world, 'north', 0);
-    await activate(first.getByRole('link', { name: /Applications to decide/ }));
+    await activate(first.getByRole('link', { name: say('administrator.home.waiting') }));
     await activate(first.getByRole('link', { name: 'KELLER, Maria' }));
     await first.getByText('09-Mar-1971').first().waitFor();
     await approve(first, mariaId);
@@ -54,11 +54,11 @@ describe('from registration to the end of a delegation', () => {
     const aliceId = (await applyAsDoctor(alice, { account: 'alice', family: 'Berg', given: 'Alice' })).id;
     bobId = (await applyAsDoctor(bob, { account: 'bob', family: 'Whitfield', given: 'Bob' })).id;
     await approve(of(first), aliceId);
-    expect(await of(first).getByText('The account is active.').count()).toBe(0);
+    expect(await of(first).getByText(say('administrator.decided.approved.text')).count()).toBe(0);
     expect(await alice.getByRole('button', { name: say('public.start.go') }).count()).toBe(0);
     second = await administratorAt(world, 'north', 1);
     await approve(second, aliceId);
-    await second.getByText('The account is active.').waitFor();
+    await second.getByText(say('administrator.decided.approved.text')).waitFor();
     await enterOnceApproved(alice, 'doctor');
     for (const which of [0, 1] as const) {
       const page = await administratorAt(world, 'east', which);
@@ -73,7 +73,7 @@ describe('from registration to the end of a delegation', () => {
     await arrive(administrator, `/administrator/people/${mariaId}/assign`);
     await tick(administrator.getByLabel('Alice Berg'));
     await activate(administrator.getByRole('button', { name: /^Propose/ }));
-    await administrator.getByText(/Agreed by the institutions/).waitFor();
+    await administrator.getByText(say('design.commit.agreed')).waitFor();
     await arrive(of(alice), `/doctor/patients/${mariaId}`);
     await of(alice).locator('.failure').waitFor();
     expect(await of(alice).locator('main').innerText()).not.toContain('Keller');
@@ -112,7 +112,7 @@ describe('from registration to the end of a delegation', () => {
     await arrive(asking, '/doctor/requests/new');
     await type(asking.getByLabel(say('doctor.request.patient')), mariaId);
     await type(asking.getByLabel(say('doctor.emergency.name')), 'Maria Keller');
-    await tick(asking.getByLabel('Alice Berg (north), in charge of the patient'));
+    await tick(asking.getByLabel(say('doctor.request.to.doctor', { name: 'Alice Berg', home: 'north' })));
     await type(asking.getByLabel(say('doctor.request.message')), 'Second opinion on the blood pressure.');
     await press(asking, say('doctor.request.action'));
     await asking.getByText(say('doctor.request.done')).waitFor();
@@ -157,7 +157,7 @@ describe('from registration to the end of a delegation', () => {
     await arrive(of(maria), '/patient/accesses');
     await tick(of(maria).getByLabel(say('patient.accesses.seen')));
     const line = of(maria).getByRole('link', {
-      name: 'Bob Whitfield opened 1 of your shared records',
+      name: say('patient.act.access.request', { name: 'Bob Whitfield', count: 1 }),
     });
     await line.waitFor();
     await activate(line);

@@ -54,7 +54,7 @@ async function startAt(page: Page, request: { file: string; letters: string }): 
   // The office and the person compare the same letters.
   await page.locator('.summary').getByText(request.letters).waitFor();
   await press(page, say('administrator.recovery.submit'));
-  await page.getByText(/Agreed by the institutions/).waitFor();
+  await page.getByText(say('design.commit.agreed')).waitFor();
 }
 
 describe('a lost phone', () => {
@@ -191,7 +191,7 @@ describe('a lost phone', () => {
     const page = await time.window('north');
     await enter(page, 'alice', 'doctor');
     await activate(page.getByRole('link', { name: '1 patient has new keys and can not open their record' }));
-    await page.getByText('KELLER, Maria has new keys and can not open their record').waitFor();
+    await page.getByText(say('doctor.seal.title', { name: 'KELLER, Maria' })).waitFor();
     expect(await objections(page)).toEqual([]);
     await press(page, say('doctor.seal.action'));
     await page.getByText('has new keys and can not open').waitFor({ state: 'detached' });

@@ -74,7 +74,7 @@ describe('a network that stops while a form is filled', () => {
     await type(alice.getByLabel(say('doctor.note.name')), TITLE);
     await type(alice.getByLabel(say('doctor.note.text'), { exact: true }), TEXT);
     await world.kill('south', 'west');
-    await alice.getByText('Network stopped: nothing is lost.').waitFor();
+    await alice.getByText(say('shell.network.stopped')).waitFor();
     expect(await alice.getByLabel(say('doctor.note.name')).inputValue()).toBe(TITLE);
     expect(await objections(alice)).toEqual([]);
   });
@@ -101,7 +101,7 @@ describe('a network that stops while a form is filled', () => {
 
   it('takes the submission and the pending line after its return', async () => {
     await world.restart('south', 'west');
-    await alice.getByText('Network stopped').waitFor({ state: 'detached' });
+    await alice.getByText(say('shell.network.stopped')).waitFor({ state: 'detached' });
     await reading.getByText(/^Pending:/).waitFor({ state: 'detached' });
     // Her node may be a block behind the one that took the line.
     await expect.poll(openedIds).toContain(spirometry);

@@ -104,7 +104,7 @@ describe('adding', () => {
   it('names each problem of a reading, leads to its field, and sends nothing', async () => {
     await open('/patient/add', 'Add');
     await page.getByLabel(say('patient.reading.systolic')).fill('1200');
-    await button('Add the reading').click();
+    await button(say('patient.reading.add')).click();
     const summary = page.locator('.error-summary');
     await summary.waitFor();
     expect(await summary.locator('a').allInnerTexts()).toEqual([
@@ -118,14 +118,14 @@ describe('adding', () => {
   it('seals a reading, which is then on the pages of the record, as plot and as table', async () => {
     await page.getByLabel(say('patient.reading.systolic')).fill('128');
     await page.getByLabel(say('patient.reading.diastolic')).fill('82,5');
-    await button('Add the reading').click();
+    await button(say('patient.reading.add')).click();
     await page.getByText(say('patient.reading.added')).waitFor();
     expect(await page.locator('.commit-line').innerText()).toMatch(/Agreed by the institutions/);
     expect(await page.locator('.commit-line').innerText()).toMatch(/Stored at [234] of 4 institutions/);
     await page.getByRole('link', { name: say('patient.reading.see') }).click();
     await heading('Blood pressure').waitFor();
     await page.locator('.plot-canvas canvas').first().waitFor();
-    await button('Show as table').first().click();
+    await button(say('record.plot.table')).first().click();
     expect(await page.getByRole('table').first().innerText()).toContain('128');
     await open('/patient/records', 'My record');
     await page.getByRole('link', { name: /Blood pressure\s*128\/83/ }).waitFor();
@@ -136,7 +136,7 @@ describe('adding', () => {
     await page.getByRole('tab', { name: say('patient.add.document') }).click();
     await page.locator('#file').setInputFiles({ name: 'dot.png', mimeType: 'image/png', buffer: PNG });
     await page.getByLabel(say('patient.document.name')).fill('Photo of a mole');
-    await button('Add the document').click();
+    await button(say('patient.document.add')).click();
     await page.getByRole('link', { name: say('patient.home.records') }).click();
     await heading('Photo of a mole').waitFor();
     const picture = page.getByRole('img', { name: 'Photo of a mole' });
@@ -144,7 +144,7 @@ describe('adding', () => {
     expect(
       await picture.evaluate((image: HTMLImageElement) => image.decode().then(() => image.naturalWidth)),
     ).toBe(1);
-    const saved = await all.downloadsOf(() => button('Save the file').click());
+    const saved = await all.downloadsOf(() => button(say('patient.download.save')).click());
     expect(Buffer.from(saved.bytes).equals(PNG)).toBe(true);
     await page.getByRole('link', { name: say('record.node') }).click();
     await heading('What the institutions see').waitFor();
@@ -170,13 +170,13 @@ describe('adding', () => {
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
     // What is in it comes first, and nothing is stored by looking.
     await page.getByText(`${CSV_ROWS} records are in this file. Nothing is stored yet.`).waitFor();
-    await button('Import this file').click();
+    await button(say('patient.import.start')).click();
     const read = page.getByText(/bytes read and stored$/);
     await read.first().waitFor();
-    await button('Pause').click();
+    await button(say('patient.import.pause')).click();
     await page.getByText(/^Paused\. What was stored stays stored/).waitFor();
     expect(Number(await page.locator('.summary dd').first().innerText())).toBeLessThan(CSV_ROWS);
-    await button('Go on').click();
+    await button(say('patient.import.resume')).click();
     await page.getByText(say('patient.import.done.partly')).waitFor();
     // A batch whose answer nobody waited for any more is in the record already.
     const labels = await page.locator('.summary dt').allInnerTexts();
@@ -253,7 +253,7 @@ describe('sharing', () => {
     await page.getByText(say('clinical.category.vital-signs')).first().waitFor();
     await button('Take back: Bob Whitfield').click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('What was read stays read').waitFor();
+    await dialog.getByText(say('sharing.revoke.not')).waitFor();
     // The key that opened it, held a moment too long, presses nothing.
     await page.keyboard.press('Enter');
     expect(await page.evaluate(() => document.activeElement?.id)).toBe('dialog-title');
@@ -279,10 +279,10 @@ describe('sharing', () => {
     });
     await open(`/patient/requests/${toHex(request)}`, 'A request');
     await page.getByText(say('patient.request.message.none')).waitFor();
-    await button('Refuse').click();
-    await page.locator('.error-summary').getByText('Give a reason').waitFor();
+    await button(say('sharing.request.refuse')).click();
+    await page.locator('.error-summary').getByText(say('sharing.request.reason.wrong')).waitFor();
     await page.getByLabel(say('sharing.request.reason')).fill('We do not know each other');
-    await button('Refuse').click();
+    await button(say('sharing.request.refuse')).click();
     await page.getByText(say('sharing.request.status.refused'), { exact: true }).waitFor();
     await page.getByText(/^Refused$/).waitFor();
     const [refused] = (await all.bob.sharing.sent()).filter(({ status }) => status === 'refused');
@@ -294,7 +294,9 @@ describe('who has seen my data', () => {
   it('has a line for what the doctor opened, with block and signers, and says how sure it is', async () => {
     await open('/patient/accesses', 'Who has seen my data');
     await page.getByLabel(say('patient.accesses.seen')).check();
-    const line = page.getByRole('link', { name: 'Bob Whitfield opened 1 of your shared records' });
+    const line = page.getByRole('link', {
+      name: say('patient.act.access.request', { name: 'Bob Whitfield', count: 1 }),
+    });
     await line.waitFor();
     const item = page.getByRole('listitem').filter({ has: line });
     expect(await item.innerText()).toContain('recorded by the network');
@@ -309,11 +311,11 @@ describe('who has seen my data', () => {
 
   it('leaves the browser as a file that proves itself, and as a table', async () => {
     await open('/patient/accesses', 'Who has seen my data');
-    const { name, bytes } = await all.downloadsOf(() => button('As proof').click());
+    const { name, bytes } = await all.downloadsOf(() => button(say('patient.accesses.save.proof')).click());
     expect(name).toBe('who-has-seen-my-data.phr-proof');
     const verified = verifyAudit(nobleBackend, encodeGenesis(all.maria.genesis), bytes);
     expect(verified.lines.some(({ kind }) => kind === 'access.request')).toBe(true);
-    const table = await all.downloadsOf(() => button('As table (CSV)').click());
+    const table = await all.downloadsOf(() => button(say('patient.accesses.save.csv')).click());
     const rows = Buffer.from(table.bytes).toString().trim().split('\r\n');
     expect(rows.length).toBeGreaterThanOrEqual(verified.lines.length);
   });
@@ -322,8 +324,8 @@ describe('who has seen my data', () => {
 describe('precautions', () => {
   it('prepare emergency access only when the patient wants it, and take it back', async () => {
     await open('/patient/emergency', 'Emergency access');
-    await page.getByText('Emergency access is not prepared.').waitFor();
-    await button('Prepare emergency access').click();
+    await page.getByText(say('patient.emergency.off')).waitFor();
+    await button(say('patient.emergency.prepare')).click();
     await page.getByText(/3 of 4 institutions together can open the emergency summary/).waitFor();
     expect((await all.maria.emergencies.deposit(all.maria.keys.id))?.threshold).toBe(3);
     const selection = { patient: all.maria.keys.id, categories: ['emergency'], months: ['all'] };
@@ -331,19 +333,19 @@ describe('precautions', () => {
     const summary = Buffer.from((await all.maria.records.open(hits[0]!)).resource).toString();
     expect(JSON.parse(summary)).toMatchObject({ resourceType: 'Bundle', type: 'document' });
     expect(summary).toContain('Keller');
-    await button('Take it back').click();
-    await page.getByText('Emergency access is not prepared.').waitFor();
+    await button(say('patient.emergency.take')).click();
+    await page.getByText(say('patient.emergency.off')).waitFor();
     expect((await all.maria.emergencies.deposit(all.maria.keys.id))?.endedHeight).not.toBeNull();
   });
 
   it('enrol a device by two texts, and revoke it', async () => {
     await open('/patient/devices', 'Devices');
-    await button('Make a code').click();
+    await button(say('patient.devices.invite')).click();
     const code = readEnrolmentCode(await page.locator('.copy-code code').innerText());
     await page.locator('svg.qr').waitFor();
     const keys = derivePersonKeys(nobleBackend, new Uint8Array(32).fill(7));
     await page.getByLabel(say('patient.devices.answer')).fill(answerOf(nobleBackend, code, keys));
-    await button('Enrol the device').click();
+    await button(say('patient.devices.add')).click();
     await page.getByText(say('patient.devices.added')).waitFor();
     await button(`Revoke: ${toHex(keys.id).slice(0, 16)}`).click();
     await page
@@ -355,9 +357,9 @@ describe('precautions', () => {
 
   it('open everything into one file that is as it was written', async () => {
     await open('/patient/download', 'Download everything');
-    await button('Open everything and make the file').click();
-    await button('Save the file').waitFor();
-    const { name, bytes } = await all.downloadsOf(() => button('Save the file').click());
+    await button(say('patient.download.start')).click();
+    await button(say('patient.download.save')).waitFor();
+    const { name, bytes } = await all.downloadsOf(() => button(say('patient.download.save')).click());
     expect(name).toMatch(/^health-record-\d{4}-\d{2}-\d{2}\.json$/);
     const bundle = JSON.parse(Buffer.from(bytes).toString()) as {
       entry: { fullUrl: string; resource: { resourceType: string } }[];

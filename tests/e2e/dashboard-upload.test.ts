@@ -59,7 +59,7 @@ describe('a document of 40 MB in the browser', () => {
     await page.getByRole('tab', { name: say('patient.add.document') }).click();
     await page.locator('#file').setInputFiles(file);
     await page.getByLabel(say('patient.document.name')).fill('Scan of the knee');
-    await button('Add the document').click();
+    await button(say('patient.document.add')).click();
     await page.getByText(/Stored at [234] of 4 institutions/).waitFor();
     await button('Pause: Scan of the knee').click();
     await page.getByText(say('patient.upload.paused')).waitFor();
@@ -98,7 +98,7 @@ describe('a document of 40 MB in the browser', () => {
     await page.getByRole('heading', { level: 1, name: 'Scan of the knee' }).waitFor();
     // A dialogue of the system is out of reach of a test: the way of browsers that have none.
     await page.evaluate(() => Reflect.deleteProperty(globalThis, 'showSaveFilePicker'));
-    const saved = await all.downloadsOf(() => button('Open and save').click());
+    const saved = await all.downloadsOf(() => button(say('record.file.save')).click());
     // Browsers differ in the types that they know.
     expect(saved.name).toMatch(/^Scan of the knee\.(dcm|bin)$/);
     expect(digestOf(saved.bytes)).toBe(digestOf(bytes));
@@ -111,7 +111,7 @@ describe('a document of 40 MB in the browser', () => {
     await page.getByRole('tab', { name: say('patient.add.document') }).click();
     await page.locator('#file').setInputFiles(file);
     await page.getByLabel(say('patient.document.name')).fill('The same');
-    await button('Add the document').click();
+    await button(say('patient.document.add')).click();
     await expect.poll(async () => await page.getByText(say('patient.document.added')).count()).toBe(2);
     expect(all.world.blocksAt()).toBe(blocks);
   });
@@ -121,7 +121,7 @@ describe('a document of 40 MB in the browser', () => {
     const other = join(scratch, 'other', 'film.dcm');
     mkdirSync(join(scratch, 'other'));
     writeFileSync(other, randomBytes(SMALL - 1));
-    const left = page.getByText('Begun in an earlier visit and not finished.');
+    const left = page.getByText(say('patient.upload.left'));
     for (const title of ['Film of the heart', 'Film of the lung']) {
       // Another one each time, or what the first one stored would be found.
       writeFileSync(film, randomBytes(SMALL));
@@ -165,7 +165,7 @@ describe('several documents', () => {
     const nameOf = (one: string) => page.getByLabel(`${say('patient.document.name')}: ${one}`);
     expect(await nameOf('two.txt').inputValue()).toBe('two.txt');
     await nameOf('one.txt').fill('Left foot');
-    await button('Add the document').click();
+    await button(say('patient.document.add')).click();
     await page.getByText('Left foot', { exact: true }).first().waitFor();
   });
 });
@@ -254,7 +254,7 @@ async function begin(title: string, chosen: string): Promise<void> {
   await openDocuments();
   await page.locator('#file').setInputFiles(chosen);
   await page.getByLabel(say('patient.document.name')).fill(title);
-  await button('Add the document').click();
+  await button(say('patient.document.add')).click();
   // Of this one: what arrived before says so as well.
   await lineOf(title)
     .getByText(/Stored at [234] of 4 institutions/)
@@ -296,7 +296,7 @@ async function comeBack(): Promise<void> {
 async function unlock(): Promise<void> {
   await page.getByLabel(say('public.sign-in.name')).fill('maria');
   await page.getByLabel(say('public.sign-in.passphrase')).fill(PASSPHRASE);
-  await button('Unlock').click();
+  await button(say('shell.locked.action')).click();
   // Open again, or the node is not back yet.
   await poll(
     async () => {

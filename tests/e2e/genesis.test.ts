@@ -226,7 +226,7 @@ it(
     expect(TEXT).toContain('**Approve**');
     await office.getByLabel(say('administrator.decide.approve'), { exact: true }).check();
     await press(office, say('administrator.decide.submit'));
-    await office.getByText(/Agreed by the institutions/).waitFor();
+    await office.getByText(say('design.commit.agreed')).waitFor();
     await enterOnceApproved(patient, 'patient');
     await browser.close();
     passed += 1;

@@ -77,7 +77,7 @@ async function finish(page: Page, { account }: Applicant): Promise<{ id: string;
   await press(page, say('public.register.action'));
   await page.getByRole('heading', { level: 1, name: say('public.registered.title') }).waitFor();
   const code = (await page.locator('#recovery-code span').allTextContents()).join('-');
-  await tick(page.getByLabel('I have printed the code'));
+  await tick(page.getByLabel(say('public.sheet.kept')));
   await press(page, say('design.continue'));
   await page.getByText(say('account.state.pending')).waitFor();
   const id = (await page.locator('.copy-code code').innerText()).trim();
@@ -100,7 +100,7 @@ export async function approve(page: Page, id: string): Promise<void> {
   await arrive(page, `/administrator/approvals/${id}`);
   await tick(page.getByLabel(say('administrator.decide.approve'), { exact: true }));
   await press(page, say('administrator.decide.submit'));
-  await page.getByText(/Agreed by the institutions/).waitFor();
+  await page.getByText(say('design.commit.agreed')).waitFor();
 }
 
 /** The page of who applied hears of the block by itself. */

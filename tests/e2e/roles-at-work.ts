@@ -24,7 +24,7 @@ function administratorAtWork(): void {
       await page.getByText(say('administrator.move.clear')).waitFor();
       await choose(say('administrator.decide.approve'));
       await press(say('administrator.decide.submit'));
-      await hear(/Agreed by the institutions/);
+      await hear(say('design.commit.agreed'));
       await follow(say('administrator.slip.make'));
       const slip = page.getByRole('region', { name: say('administrator.slip.make') });
       await slip.waitFor();
@@ -45,7 +45,7 @@ function administratorAtWork(): void {
       await arrive(second, `/administrator/approvals/${id('viktor-hahn')}`);
       await keyboardOf(second).choose(say('administrator.decide.approve'));
       await keyboardOf(second).press(say('administrator.decide.submit'));
-      await second.getByText('The account is active.').waitFor();
+      await second.getByText(say('administrator.decided.approved.text')).waitFor();
     });
 
     it('refuses only with a reason', async () => {
@@ -84,11 +84,14 @@ function assigningAtWork(): void {
     await press(say('administrator.assign.submit'));
     await hear(say('administrator.assign.done'));
     await press('End: Elena Petrova');
-    await hear('End the assignment of Elena Petrova?');
+    await hear(say('administrator.care.end.title', { name: 'Elena Petrova' }));
     await press(say('administrator.care.end'));
     await page.getByRole('cell', { name: say('administrator.state.ended') }).waitFor();
     await arrive(page, '/administrator/emergencies');
-    await page.getByText('An administrator of south').first().waitFor();
+    await page
+      .getByText(say('patient.accesses.administrator', { home: 'south' }))
+      .first()
+      .waitFor();
   });
 }
 
@@ -184,7 +187,7 @@ function researcherAtWork(): void {
       const { press, follow, menu, hear } = keyboardOf(page);
       await menu(say('researcher.studies.title'));
       await follow(STUDIES.heart.title);
-      await press('Open and export 3 patients');
+      await press(say('researcher.export.start', { count: 3 }));
       await hear('k = 1: somebody is alone in this export');
       const [download] = await Promise.all([
         page.waitForEvent('download'),

@@ -7,8 +7,9 @@ const sections = await Promise.all(Object.values(SECTIONS).map(async ({ en }) =>
 const all = new Map<string, Message>([shell, ...sections].flatMap((words) => Object.entries(words)));
 
 /** What a page says in English, by its key: a better wording breaks no test. */
-export function say(key: WordKey): string {
-  const words = all.get(key);
-  if (typeof words !== 'string') throw new Error(`${key} is no plain text`);
-  return words;
+export function say(key: WordKey, facts: Readonly<Record<string, string | number>> = {}): string {
+  const message = all.get(key);
+  const words = typeof message === 'object' ? message[facts['count'] === 1 ? 'one' : 'other'] : message;
+  if (words === undefined) throw new Error(`${key} is no text`);
+  return words.replaceAll(/\{(\w+)\}/g, (place, name: string) => String(facts[name] ?? place));
 }
