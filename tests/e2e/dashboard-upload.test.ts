@@ -208,13 +208,15 @@ describe('with the keyboard alone', () => {
     await attach(say('patient.import.file'), { name: 'gwen.ndjson', mimeType: 'text/plain', buffer });
     await hear(say('patient.import.others'));
     expect(await button(say('patient.import.start')).count()).toBe(0);
-    await choose('Gwen Roth, 1990-02-03');
+    await choose(`Gwen Roth, 1990-02-03, ${say('patient.import.not-you')}`);
     await enter();
     await hear(say('patient.import.others'));
     expect(await stored()).toBe(0);
     await press(say('patient.import.start'));
     await hear(say('patient.import.done'));
     expect(await stored()).toBe(1);
+    // After the page was left.
+    await add(say('patient.add.import'));
     await press(say('patient.import.undo'));
     await hear(say('patient.import.undone'));
     expect(await stored()).toBe(0);

@@ -156,8 +156,10 @@ function auditorAtWork(): void {
       ).toBe(true);
       expect(await rows.count()).toBeGreaterThan(3);
       await press(say('auditor.export.title'));
-      await hear(say('auditor.export.proofs'));
+      await page.getByRole('heading', { name: say('auditor.export.proofs') }).waitFor();
       expect(await page.getByLabel(say('auditor.filter.concerning')).inputValue()).toBe('noor');
+      await menu(say('auditor.events.menu'));
+      await hear(say('auditor.events.title'));
     });
 
     it('saves FHIR audit events in which no patient has a name', async () => {
