@@ -10,8 +10,8 @@ import { DashboardWorld, go, objections, signIn } from './dashboard-world.ts';
 import { press, type } from './keyboard.ts';
 import { say } from './words.ts';
 
-const PASSPHRASE = 'a passphrase of this test';
-const DAY_MS = 24 * 3_600_000;
+const [ALICE, BOB] = [{ name: 'Alice Brunner' }, { name: 'Bob Okoye' }];
+const [PASSPHRASE, DAY_MS] = ['a passphrase of this test', 24 * 3_600_000];
 
 let world: DashboardWorld;
 let maria: PhrClient;
@@ -241,10 +241,7 @@ describe('a doctor in charge', () => {
     await bob.getByText('1 record was opened').waitFor();
     expect(await objections(bob)).toEqual([]);
     await bob.getByRole('tab', { name: say('doctor.granted.reply') }).click();
-    await type(
-      bob.getByLabel(say('contact.advice.text', { name: 'Alice Brunner' })),
-      'Stop the spironolactone.',
-    );
+    await type(bob.getByLabel(say('contact.advice.text', ALICE)), 'Stop the spironolactone.');
     await press(bob, say('contact.advice.send'));
     await bob.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await bob.waitForFunction(() => !document.title.startsWith('('));
@@ -278,9 +275,7 @@ describe('a doctor in charge', () => {
     // His answer has come from his institution to hers, is counted, and goes into the record.
     await go(alice, '/doctor');
     await alice.getByRole('link', { name: '1 answer from a colleague' }).click();
-    await alice
-      .locator('summary', { hasText: say('contact.advice.answers', { name: 'Bob Okoye' }) })
-      .press('Enter');
+    await alice.locator('summary', { hasText: say('contact.advice.answers', BOB) }).press('Enter');
     await alice.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await alice.waitForFunction(() => !document.title.startsWith('('));
     expect(await objections(alice)).toEqual([]);

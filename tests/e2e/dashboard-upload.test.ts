@@ -218,7 +218,8 @@ describe('with the keyboard alone', () => {
     // After the page was left.
     await add(say('patient.add.import'));
     await press(say('patient.import.undo'));
-    await hear(say('patient.import.undone'));
+    await press(say('patient.import.last.erase'));
+    await page.getByText(say('patient.import.undone')).waitFor();
     expect(await stored()).toBe(0);
   });
 

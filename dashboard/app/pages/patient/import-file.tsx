@@ -45,11 +45,11 @@ function useImport() {
     const next = await take.run({ file: chosen, answers: said, ...resume, isAgain: undoneAt !== undefined });
     if (next !== undefined) setReport(next);
   };
-  const takeBack = async (before: Pick<ImportReport, 'ids' | 'withdrawn'>): Promise<void> => {
+  const takeBack = async (before: ImportReport): Promise<void> => {
     const done = await undo.run(before);
     if (done === undefined) return;
     // Stopped in the middle: the rest is still there to take back.
-    setReport(done.left.length === 0 ? undefined : report && { ...report, ids: done.left, withdrawn: [] });
+    setReport(done.left.length === 0 ? undefined : { ...before, ids: done.left, withdrawn: [] });
     if (done.left.length === 0) setUndoneAt(done.height);
   };
   return { look, take, undo, file, answers, overview, report, undoneAt, lookAt, choose, store, takeBack };
@@ -97,9 +97,7 @@ export function ImportFile() {
         </Outcome>
       )}
       <Buttons one={one} />
-      {file === undefined && one.undoneAt === undefined ? (
-        <EarlierImport isBusy={undo.isRunning} onUndo={(last) => void one.takeBack(last)} />
-      ) : null}
+      {file === undefined ? <EarlierImport /> : null}
     </form>
   );
 }

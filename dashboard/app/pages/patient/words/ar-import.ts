@@ -56,6 +56,8 @@ export const importWords = {
   'patient.import.not-you': 'ليس أنت بحسب حسابك',
   'patient.import.wrong.people': 'حدد السجلات التي تخصك، أو اختر ملفا آخر',
   'patient.import.last': 'آخر استيراد لك',
+  'patient.import.last.ask': 'هل تمحو ما خزنه هذا الاستيراد؟',
+  'patient.import.last.erase': 'امحه',
   'patient.import.last.count': 'عدد السجلات: {count}',
   'patient.import.undo': 'تراجع عن هذا الاستيراد',
   'patient.import.withdrawn': 'سُحب لأن مصدره حذفه أو عده خطأ',

@@ -56,6 +56,8 @@ export const importWords = {
   'patient.import.not-you': 'not you, by your account',
   'patient.import.wrong.people': 'Tick whose records are yours, or choose another file',
   'patient.import.last': 'Your last import',
+  'patient.import.last.ask': 'Erase what this import stored?',
+  'patient.import.last.erase': 'Erase it',
   'patient.import.last.count': { one: '{count} record', other: '{count} records' },
   'patient.import.undo': 'Undo this import',
   'patient.import.withdrawn': 'Withdrawn, since their source deleted them or calls them an error',
