@@ -223,9 +223,9 @@ describe('sharing', () => {
     expect(answers).toMatch(/Bob Whitfield.*north/s);
     expect(answers).toContain('Vital signs');
     expect(answers).not.toContain('Laboratory');
-    expect(await page.locator('.notice').innerText()).toContain(
-      'What was read before you take it back stays read.',
-    );
+    const [asked, before] = await page.locator('.notice').allInnerTexts();
+    expect(asked).toContain('For your visit on Monday');
+    expect(before).toContain('What was read before you take it back stays read.');
     // A key that is pressed as soon as something shows finds it: three questions, and what was missing of one.
     const noted = await page.locator('form.steps').evaluate((form) => form.ariaDescription);
     expect(noted).toBe('focused '.repeat(4));
