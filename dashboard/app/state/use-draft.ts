@@ -48,7 +48,8 @@ export function useDraft<V extends DraftValues>(
         if (!isCurrent) return;
         phase.current = 'keeping';
         // Who has begun to type anew wants that, not what was before.
-        if (draft === null || last.current !== begun) return;
+        if (last.current !== begun) return unsaved.current?.();
+        if (draft === null) return;
         const { [SENT]: mark, ...typed } = draft.values;
         const mayBeSent = mark !== undefined;
         if (mayBeSent) sent.current = JSON.stringify({ ...(JSON.parse(begun) as V), ...typed });
@@ -74,6 +75,8 @@ export function useDraft<V extends DraftValues>(
     if (phase.current === 'sent') phase.current = 'keeping';
     unsaved.current = save;
     const timer = window.setTimeout(() => {
+      // On a slow device it is saved when the look is over.
+      if (phase.current === 'looking') return;
       unsaved.current = undefined;
       save();
     }, SAVE_AFTER_MS);
