@@ -1,7 +1,7 @@
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { openJournal } from './journal.ts';
-import type { Journal, JournalDisk } from './journal.ts';
+import type { Journal, JournalDisk, JournalOptions } from './journal.ts';
 import { StorageError } from './storage-error.ts';
 
 /** What one of the two logs may hold before its blocks are synced in their files and it is emptied. */
@@ -178,8 +178,8 @@ function isEmpty(slot: Slot): boolean {
   return slot.journal.bytes === 0 && slot.names.size === 0 && slot.writes.size === 0 && !slot.hasFailed;
 }
 
-function optionsOf({ disk }: BlockLogInit): { disk?: JournalDisk } {
-  return disk === undefined ? {} : { disk };
+function optionsOf({ disk }: BlockLogInit): JournalOptions {
+  return { isBulk: true, ...(disk === undefined ? {} : { disk }) };
 }
 
 async function writeInto(slot: Slot, bytes: Uint8Array, place: () => void): Promise<void> {

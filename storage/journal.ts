@@ -57,6 +57,12 @@ export interface Journal {
   close(): Promise<void>;
 }
 
+export interface JournalOptions {
+  readonly disk?: JournalDisk;
+  /** Many write at a time: they gather while another thread syncs, and no byte is written twice to save a moment. */
+  readonly isBulk?: boolean;
+}
+
 interface Group {
   readonly records: Uint8Array[];
   durable: Promise<void> | undefined;
@@ -65,6 +71,7 @@ interface Group {
 class GroupJournal implements Journal {
   readonly #directory: string;
   readonly #disk: JournalDisk;
+  readonly #isBulk: boolean;
   /** Undefined while the file is replaced, and for good when that failed. */
   #fd: number | undefined;
   #bytes: number;
@@ -76,9 +83,10 @@ class GroupJournal implements Journal {
   #failure: unknown;
   #closed = false;
 
-  constructor(directory: string, disk: JournalDisk, fd: number, bytes: number, groups: number) {
+  constructor(directory: string, options: JournalOptions, fd: number, bytes: number, groups: number) {
     this.#directory = directory;
-    this.#disk = disk;
+    this.#isBulk = options.isBulk === true;
+    this.#disk = options.disk ?? nodeDisk(this.#isBulk ? undefined : new DiskWait());
     this.#fd = fd;
     this.#bytes = bytes;
     this.#size = bytes;
@@ -156,7 +164,7 @@ class GroupJournal implements Journal {
   async #writeGroup(records: readonly Uint8Array[]): Promise<void> {
     if (this.#fd === undefined) throw new StorageError('journal-closed');
     const bytes = encodeGroup(this.#sequence, records, this.#bytes);
-    const written = withRoom(bytes, this.#bytes, this.#size);
+    const written = this.#isBulk ? bytes : withRoom(bytes, this.#bytes, this.#size);
     await this.#disk.write(this.#fd, written, this.#bytes);
     await this.#disk.datasync(this.#fd);
     this.#size = Math.max(this.#size, this.#bytes + written.byteLength);
@@ -190,7 +198,7 @@ class GroupJournal implements Journal {
  * Opens the journal under `directory`, made when absent. A torn tail is cut off; see journal-format.ts for what counts.
  * @throws StorageError `journal-corrupt` | `read-failed`
  */
-export function openJournal(directory: string, options: { disk?: JournalDisk } = {}): Journal {
+export function openJournal(directory: string, options: JournalOptions = {}): Journal {
   mkdirSync(directory, { recursive: true });
   rmSync(join(directory, REWRITE_FILE), { force: true });
   const path = join(directory, JOURNAL_FILE);
@@ -201,19 +209,18 @@ export function openJournal(directory: string, options: { disk?: JournalDisk } =
     if (scan.wholeBytes < file.byteLength) ftruncateSync(fd, scan.wholeBytes);
     fsyncSync(fd);
     syncDirectoryNow(directory);
-    return new GroupJournal(directory, options.disk ?? nodeDisk(), fd, scan.wholeBytes, scan.groups);
+    return new GroupJournal(directory, options, fd, scan.wholeBytes, scan.groups);
   } catch (error) {
     closeSync(fd);
     throw error instanceof StorageError ? error : new StorageError('read-failed', { cause: error });
   }
 }
 
-function nodeDisk(): JournalDisk {
-  const wait = new DiskWait();
+function nodeDisk(wait: DiskWait | undefined): JournalDisk {
   return {
     async write(fd, bytes, position) {
       let done = 0;
-      wait.tries(() => (done = writeSync(fd, bytes, 0, bytes.byteLength, position)));
+      wait?.tries(() => (done = writeSync(fd, bytes, 0, bytes.byteLength, position)));
       while (done < bytes.byteLength) done += await writeSome(fd, bytes, done, position + done);
     },
     datasync: DSYNC === 0 ? promisify(fdatasync) : () => Promise.resolve(),
