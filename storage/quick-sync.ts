@@ -6,8 +6,8 @@ const ROOM_BYTES = 256 * 1024;
 const SHORT_BYTES_MAX = ROOM_BYTES / 8;
 
 /**
- * Lets the process wait for a disk that is quick: to hand a sync to another thread and hear back takes longer than a third of a
- * millisecond, and more of the processor. What a slow disk is asked goes that way, but for one in so many.
+ * Lets the process wait for a disk that is quick: to hand a sync to another thread and hear back takes time, and
+ * more of the processor. What a slow disk is asked goes that way, but for one in so many.
  */
 export class DiskWait {
   #savedMs = 0;

@@ -3,7 +3,7 @@ import type { MessageStream } from '@libp2p/interface';
 
 /**
  * A short message goes through three streams of libp2p on each side, TCP, Noise and Yamux, and each of them queues it and tells of
- * it by an event: a fifth of all that a vote costs. While nothing waits in any of them, it is passed straight through. The bytes
+ * it by an event: about a tenth of what a block costs. While nothing waits in any of them, it is passed straight through. The bytes
  * on the wire are the same, and everything else takes libp2p's own way.
  *
  * The types below are what this file knows of libp2p beyond its own; tests/network/short-way.test.ts fails when an update changes it.
