@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { fromHex, toHex } from '#crypto';
-import { isLabel, knownPatients } from '#node/client';
+import { isLabel, knownPatients, writeOwnerOnce } from '#node/client';
 import type { PhrClient } from '#node/client';
 import {
   FilePeople,
@@ -223,6 +223,10 @@ async function importOne(args: CommandArgs, client: PhrClient, one: OneFile, sai
   let isDone = false;
   try {
     if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
+    const waiting = { signal: io.signal, patienceMs: patienceMsOf(values) };
+    // Else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
+    if (taken.some(({ isOther }) => isOther === true))
+      await writeOwnerOnce(client, fromHex(patientId), waiting);
     await runImport(
       {
         client,
@@ -232,8 +236,7 @@ async function importOne(args: CommandArgs, client: PhrClient, one: OneFile, sai
         items: noting(items, called),
         checkpointFile,
         answers: answersIn(init),
-        signal: io.signal,
-        patienceMs: patienceMsOf(values),
+        ...waiting,
         isAgain: journal.wasUndone,
         onStored: (ids) => journal.add(ids),
         onWithdrawn: (versions) => journal.add(versions, 'withdrawn'),

@@ -74,6 +74,8 @@ export type { FilePlace, StoredFile } from './records/files.ts';
 export type { FileProgress, FileUpload, UploadedFile } from './records/file-upload.ts';
 export { keysUnderId } from './account/former-keys.ts';
 export { accountPatient, knownPatients } from './account/known-patients.ts';
+export { isOwner, OWNER_RECORD, ownerResource } from './account/owner.ts';
+export { writeOwnerOnce } from './account/owner-writing.ts';
 export { Guardians } from './sharing/guardians.ts';
 export { Identities } from './account/identity.ts';
 export type { IdentityCheck, IdentityMatch, IdentitySearch } from './account/identity.ts';

@@ -101,7 +101,7 @@ export { safeHarborFindings } from './safe-harbor-findings.ts';
 export type { Finding } from './safe-harbor-findings.ts';
 export { convertUnit, knownUnit, measuredSignOf, ucumOf } from './units.ts';
 export { isColumnMeaning } from './import/table/layout.ts';
-export { COLUMN_MEANINGS } from './import/table/words.ts';
+export { COLUMN_MEANINGS, roleOfWords } from './import/table/words.ts';
 export { DAYS_SINCE } from './import/table/day-number.ts';
 export { StepDays } from './import/table/step-days.ts';
 export type { DaysSince } from './import/table/day-number.ts';

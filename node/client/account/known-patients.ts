@@ -1,6 +1,7 @@
 import { parseResource } from '#node/records';
 import type { Resource } from '#node/records';
 import type { PhrClient } from '../client.ts';
+import type { OpenedRecord } from '../records/opening.ts';
 import { ClientError } from '../wire/client-error.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 
@@ -36,23 +37,32 @@ export async function knownPatients(
 ): Promise<Resource[]> {
   const known = await accountPatient(client, patient, options);
   if (known !== undefined) return [known];
+  const records = await patientRecords(client, { patient, limit: PATIENTS_MAX }, options);
+  return records.flatMap(({ resource }) => patientIn(resource));
+}
+
+/** The Patients in her record, opened; none for who may not read them. @throws ClientError */
+export async function patientRecords(
+  client: Reader,
+  init: { patient: Uint8Array; limit?: number },
+  options: CallOptions,
+): Promise<OpenedRecord[]> {
   try {
     const { hits } = await client.records.search(
-      { patient, categories: ['demographics'], keywords: ['type:Patient'], limit: PATIENTS_MAX },
+      { ...init, categories: ['demographics'], keywords: ['type:Patient'] },
       options,
     );
-    const opened = await client.records.openAll(hits, options);
-    return opened.flatMap(({ resource }) => patientIn(resource));
+    return await client.records.openAll(hits, options);
   } catch (error) {
     if (error instanceof ClientError && error.code === 'no-access') return [];
     throw error;
   }
 }
 
-function patientIn(bytes: Uint8Array): Resource | [] {
+export function patientIn(bytes: Uint8Array): Resource[] {
   try {
     const resource = parseResource(bytes);
-    return resource.resourceType === 'Patient' ? resource : [];
+    return resource.resourceType === 'Patient' ? [resource] : [];
   } catch {
     // Of whatever writer: what cannot be read says nothing of her.
     return [];

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { emptyProfile } from '#node/client';
+import { emptyProfile, OWNER_RECORD } from '#node/client';
 import type { PhrClient } from '#node/client';
 import { filesOf } from '../../../node/cli/import-files.ts';
 import { storeFiles } from '../../../node/cli/import.ts';
@@ -105,7 +105,14 @@ it('a program stores the records of the patient, or of the one person whom a fil
   });
   // What names nobody, or a patient by her number alone, is stored as ever.
   expect(await importing(client, [illness('x', 'Gout')])).toMatchObject({ failure: undefined, uploaded: 1 });
+  const owner = async () => (await client.records.named({ patient: client.keys.id, ...OWNER_RECORD })).hit;
+  expect(await owner()).toBeUndefined();
   expect(await importing(client, twoOthers, { about: ['o'] })).toMatchObject({ uploaded: 1 });
+  // With a stranger in it, the record says whose it is: her doctors can not read the application.
+  const [hers] = await client.records.openAll([(await owner())!]);
+  expect(JSON.parse(new TextDecoder().decode(hers!.resource))).toMatchObject({
+    name: [{ family: 'Keller', given: ['Maria'] }],
+  });
   const foreign = await importing(client, NILS);
   expect(foreign).toMatchObject({ failure: undefined, uploaded: 2, taken: [['n', true]] });
 });

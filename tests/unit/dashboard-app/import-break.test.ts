@@ -3,6 +3,7 @@ import { toHex } from '#crypto';
 import type { PhrClient, Profile } from '#node/client';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
+import { EXAMPLE_TABLE } from '../../../dashboard/app/pages/patient/import-example.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { entryCalls } from '../../../dashboard/app/worker/entry/calls.ts';
 import { contextOf as doctorContextOf } from '../../bench/worker-context.ts';
@@ -95,6 +96,13 @@ it('the page says before it stores anything which records are about somebody els
     ['me', false, true],
     ['son', true, false],
   ]);
+});
+
+it('the table that the page gives as an example is read whole', async () => {
+  const context = contextOf((await openClinic()).maria);
+  const file = new File([EXAMPLE_TABLE], 'mine.csv');
+  const overview = await patientCalls['patient.look-at-file'](context, { file, answers: { zone: 'UTC' } });
+  expect(overview).toMatchObject({ records: 5, leftOut: [] });
 });
 
 it('a file of somebody else leaves her name and allergy to her doctor, and is taken back after the page was left', async () => {

@@ -167,6 +167,8 @@ describe("an auditor's calls", () => {
     expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(hers.found - lines.length);
     expect((await page({ concerning: 'QUÍST dora' })).found).toBe(3);
     expect((await page({ concerning: 'Dr. Dora Quist' })).found).toBe(3);
+    const signed = await page({ concerning: 'Dora Quist', isSigner: true });
+    expect(signed.lines.map(({ kind }) => kind)).toEqual(['person.register']);
     expect((await page({ institution: 'institution 3' })).found).toBe(0);
     expect((await page({ fromMs: clinic.network.timeMs + 1 })).found).toBe(0);
     expect((await page({ toMs: clinic.network.timeMs + 1 })).found).toBe(all.total);

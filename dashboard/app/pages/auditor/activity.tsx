@@ -60,7 +60,7 @@ const columns = (): Column<Activity>[] => [
     sort: ({ person }) => whoText(person),
     cell: ({ person, standsOut }) => (
       <>
-        <Link to={`/auditor?concerning=${shortId(person.id)}`}>
+        <Link to={`/auditor?concerning=${shortId(person.id)}&signer`}>
           <Who {...person} withHome />
         </Link>{' '}
         {standsOut ? <Tag tone="halt">{t('auditor.activity.stands-out')}</Tag> : null}

@@ -1,5 +1,5 @@
 import '../parts/parts.css';
-import { CheckboxesField, DateField, SelectField, TextField } from '../../design/index.ts';
+import { CheckboxesField, DateField, RadiosField, SelectField, TextField } from '../../design/index.ts';
 import { status } from '../../state/network.ts';
 import { t } from '../../words/translate.ts';
 import { GROUPS } from './filter.ts';
@@ -47,6 +47,18 @@ export function FilterFields(props: { form: FilterForm; onChange: (form: FilterF
         value={form.name === '' ? form.concerning : form.name}
         onInput={(concerning) => set({ concerning, name: '' })}
       />
+      {form.concerning === '' ? null : (
+        <RadiosField
+          name="signer"
+          label={t('auditor.filter.signer')}
+          value={form.isSigner ? 'by' : 'any'}
+          onChange={(how) => set({ isSigner: how === 'by' })}
+          choices={(['any', 'by'] as const).map((value) => ({
+            value,
+            label: t(`auditor.filter.signer.${value}`),
+          }))}
+        />
+      )}
       <PatientSearch onFound={({ id, name }) => set({ concerning: id, name })} />
     </>
   );

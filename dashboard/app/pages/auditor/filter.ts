@@ -12,6 +12,7 @@ export interface FilterForm {
   concerning: string;
   /** Who it is, where a patient was looked for by name. */
   name: string;
+  isSigner: boolean;
   institution: string;
   from: string;
   to: string;
@@ -21,6 +22,7 @@ const emptyForm: FilterForm = {
   groups: [],
   concerning: '',
   name: '',
+  isSigner: false,
   institution: '',
   from: '',
   to: '',
@@ -39,17 +41,18 @@ export function takeOver(): FilterForm {
 
 /** Of an address that leads to the events of one person. */
 export function formOf(search: string): FilterForm {
-  const concerning = new URLSearchParams(search).get('concerning');
-  return concerning === null ? emptyForm : { ...emptyForm, concerning };
+  const asked = new URLSearchParams(search);
+  return { ...emptyForm, concerning: asked.get('concerning') ?? '', isSigner: asked.has('signer') };
 }
 
 /** Days begin and end in the reader's own zone; the last day counts in whole. */
-export function filterOf({ groups, concerning, institution, from, to }: FilterForm): EventFilter {
+export function filterOf({ groups, concerning, isSigner, institution, from, to }: FilterForm): EventFilter {
   const day = (text: string): number | null => (text === '' ? null : new Date(`${text}T00:00`).getTime());
   const last = day(to);
   return {
     groups,
     concerning,
+    isSigner,
     institution,
     fromMs: day(from),
     toMs: last === null ? null : last + DAY_MS,

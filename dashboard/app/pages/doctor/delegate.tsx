@@ -91,9 +91,8 @@ function Wizard({
         </p>
       )}
       <Steps
-        steps={[patientStep(patients), ...steps]}
+        steps={known ? steps : [patientStep(patients), ...steps]}
         initial={initial}
-        startAt={known ? 1 : 0}
         onChange={(values) => setPatient(values.patient)}
         submitLabel={t('sharing.new.sign')}
         onSubmit={(values) => void submit(values)}

@@ -1,3 +1,4 @@
+import '../record/document.css';
 import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 import { Agreed, Button, ErrorSummary, Failure, FileField, Outcome, Progress } from '../../design/index.ts';
@@ -8,6 +9,7 @@ import { useAction } from '../../state/use-action.ts';
 import type { ImportReport } from '../../worker/patient/import.ts';
 import { numberText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
+import { EXAMPLE_TABLE } from './import-example.ts';
 import { EarlierImport } from './import-last.tsx';
 import { LeftOutTable } from './import-left-out.tsx';
 import { FileKinds, FileOverview } from './import-overview.tsx';
@@ -97,8 +99,21 @@ export function ImportFile() {
         </Outcome>
       )}
       <Buttons one={one} />
+      {file === undefined || look.error !== undefined || overview?.records === 0 ? <Example /> : null}
       {file === undefined ? <EarlierImport /> : null}
     </form>
+  );
+}
+
+function Example() {
+  return (
+    <details>
+      <summary>{t('patient.import.example')}</summary>
+      <p>{t('patient.import.example.text')}</p>
+      <pre class="source" dir="ltr" tabIndex={0} translate={false}>
+        {EXAMPLE_TABLE}
+      </pre>
+    </details>
   );
 }
 

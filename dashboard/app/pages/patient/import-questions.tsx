@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
 import { Button, CheckboxesField, RadiosField, SelectField, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
-import { COLUMN_MEANINGS, DAYS_SINCE, takenAmong, unitName, zoneOf } from '#node/records';
+import { COLUMN_MEANINGS, DAYS_SINCE, roleOfWords, takenAmong, unitName, zoneOf } from '#node/records';
 import type { DateOrder, DaysSince, ImportAnswers, ImportOverview } from '#node/records';
+import { signName } from '../../words/clinical/names.ts';
 import { t } from '../../words/translate.ts';
 import { nameIn } from './import-overview.tsx';
 
@@ -189,6 +190,13 @@ function DateQuestions({ open, said, onSay }: { open: Open; said: Said; onSay: (
   );
 }
 
+function meaningName(meaning: string): string {
+  const role = roleOfWords(meaning);
+  if (typeof role === 'object') return signName(role.code);
+  if (role === 'pressure') return `${signName('85354-9')} (120/80)`;
+  return t(role === 'time' ? 'patient.import.ask.column.time' : 'patient.import.ask.column.none');
+}
+
 /** The unit of a column, and what a column holds. */
 function ColumnQuestions({ open, said, onSay }: { open: Open; said: Said; onSay: (said: Said) => void }) {
   return (
@@ -210,10 +218,7 @@ function ColumnQuestions({ open, said, onSay }: { open: Open; said: Said; onSay:
           label={t('patient.import.ask.column', { column })}
           value={said.columns[column] ?? ''}
           onChange={(meaning) => onSay({ ...said, columns: { ...said.columns, [column]: meaning } })}
-          options={['', ...COLUMN_MEANINGS].map((value) => ({
-            value,
-            label: value === '' ? t('patient.import.ask.column.none') : value,
-          }))}
+          options={['', ...COLUMN_MEANINGS].map((value) => ({ value, label: meaningName(value) }))}
         />
       ))}
     </>

@@ -4,7 +4,7 @@ import type { words as en } from './en-home.ts';
 export const words: Translation<typeof en> = {
   'clinical.banner.label': 'صاحب هذا السجل',
   'clinical.banner.unnamed': 'الاسم غير معروف',
-  'clinical.gap.unshared': 'لم يُشارك معك كله: اسأل',
+  'clinical.gap.unshared': 'لم يُشارَك معك شيء منها: اسأل',
   'clinical.gap.unread': 'تعذر التحميل. حاول مرة أخرى',
   'clinical.gap.coming': 'لا تزال تُقرأ',
   'clinical.gap.rest.coming': 'قد يوجد المزيد: لا تزال القراءة جارية',

@@ -2,7 +2,7 @@
 export const words = {
   'clinical.banner.label': 'Whose record this is',
   'clinical.banner.unnamed': 'Name not known',
-  'clinical.gap.unshared': 'Not shared with you in full: ask',
+  'clinical.gap.unshared': 'None shared with you: ask',
   'clinical.gap.unread': 'Could not be loaded. Try again',
   'clinical.gap.coming': 'Still being read',
   'clinical.gap.rest.coming': 'There may be more: it is still being read',

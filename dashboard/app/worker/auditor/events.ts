@@ -22,6 +22,8 @@ export interface EventFilter {
   groups: EventGroup[];
   /** Id, or its beginning, of anybody or anything concerned; or a name. Empty: all. */
   concerning: string;
+  /** Only what that person signed, not what others did about them. */
+  isSigner?: boolean;
   institution: string;
   fromMs: number | null;
   toMs: number | null;
@@ -137,7 +139,7 @@ function fitsOf(filter: EventFilter, range: EventRange): (line: EventLine) => bo
   const wanted = wantedIn(filter);
   const isNumber = /^[0-9a-f]{4,64}$/.test(wanted);
   const concerns = ({ transaction, grant, emergency, sender, patient, subject }: EventLine): boolean => {
-    const people = [sender, patient, subject].filter((who) => who !== null);
+    const people = filter.isSigner ? [sender] : [sender, patient, subject].filter((who) => who !== null);
     if (!isNumber) return people.some(({ name }) => name !== '' && isNamed(name, wanted));
     return [transaction, grant, emergency, ...people.map(({ id }) => id)].some((id) =>
       id?.startsWith(wanted),

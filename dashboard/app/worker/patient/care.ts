@@ -1,11 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
+import { writeOwnerOnce } from '#node/client';
 import { verdictOf } from '#consensus/ledger';
 import type { EmergencyVerdict } from '#consensus/ledger';
 import { reasonOf } from '../emergencies.ts';
 import { institutionsOf } from '../institutions.ts';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
-import { writeDemographicsOnce } from './demographics.ts';
 import { timeAt } from '../block-times.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
@@ -78,7 +78,7 @@ export async function acceptDoctor(
 ): Promise<{ height: number }> {
   const self = selfOf(context);
   const { client, options } = self;
-  await writeDemographicsOnce(self);
+  await writeOwnerOnce(self.client, self.patient, self.options);
   const { height } = await client.care.acceptAssignment(idOf(input.doctor), options);
   return { height };
 }

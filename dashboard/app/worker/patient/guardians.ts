@@ -1,13 +1,12 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { KEYRING_PLACES, readKeyring, readKitSerial, stateKeys } from '#consensus/ledger';
 import type { Guardianship } from '#consensus/ledger';
-import { ClientError } from '#node/client';
+import { ClientError, writeOwnerOnce } from '#node/client';
 import { idOf } from '../directory.ts';
 import { linesOf } from '../guardianships.ts';
 import type { GuardianshipLine } from '../guardianships.ts';
 import { timeAt } from '../block-times.ts';
 import type { WorkerContext } from '../context.ts';
-import { writeDemographicsOnce } from './demographics.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
 
@@ -124,7 +123,7 @@ export async function sealForGuardians(context: WorkerContext): Promise<{ height
   const self = selfOf(context);
   const { client, patient, options } = self;
   // What a guardian then opens begins with who the patient is.
-  await writeDemographicsOnce(self);
+  await writeOwnerOnce(self.client, self.patient, self.options);
   try {
     return { height: (await client.care.startGeneration(patient, undefined, options)).height };
   } catch (error) {

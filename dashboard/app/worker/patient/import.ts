@@ -9,7 +9,7 @@ import type {
   RejectFacts,
 } from '#node/records';
 import { failureOf, RecordsError, withdrawnIn } from '#node/records';
-import { knownPatients, restore, withdraw } from '#node/client';
+import { knownPatients, restore, withdraw, writeOwnerOnce } from '#node/client';
 import type { UploadedRecord, UploadRecord } from '#node/client';
 import { institutionsOf } from '../institutions.ts';
 import type { WorkerContext } from '../context.ts';
@@ -18,7 +18,6 @@ import { openedOf } from '../record/chart.ts';
 import { keep } from '../record/keep-summary.ts';
 import { selfOf, subjectOf } from '../self.ts';
 import { prepared, uploadOnce } from '../record/writing.ts';
-import { writeDemographicsOnce } from './demographics.ts';
 
 /** How far a file has come. Plain data: the page keeps it and gives it back to go on. */
 export interface ImportReport {
@@ -124,7 +123,7 @@ const REJECTS_LISTED_MAX = 200;
 export async function importFile(context: WorkerContext, input: ImportInput): Promise<ImportReport> {
   const self = selfOf(context);
   // First: else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
-  await writeDemographicsOnce(self);
+  await writeOwnerOnce(self.client, self.patient, self.options);
   const { name } = input.file;
   const last = await lastView<LastImport>(self.client, LAST);
   const isAgain = input.isAgain === true || (last?.name === name && !isLeft(last));

@@ -1,11 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
 import type { OpenedRecord } from '#node/client';
-import { ClientError } from '#node/client';
+import { ClientError, isOwner } from '#node/client';
 import { bannerOf, CATEGORIES, HOLDING_CODES, holdingPhrases, holdingsOf } from '#node/records';
 import type { Banner, HoldingSection, Phrase, RecordContext, Resource } from '#node/records';
 import type { Self } from '../self.ts';
 import { openedOf, recordsOf } from './chart.ts';
-import { isOwner, ownerByAccount } from './owner.ts';
+import { ownerByAccount } from './owner.ts';
 import type { ProofView } from './proof.ts';
 import { groundOf, resourceIn } from './read.ts';
 

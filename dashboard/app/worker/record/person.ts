@@ -1,12 +1,11 @@
 import { utf8 } from '#crypto';
-import { ClientError } from '#node/client';
+import { ClientError, OWNER_RECORD } from '#node/client';
 import type { OpenedRecord, PhrClient } from '#node/client';
 import { bannerOf } from '#node/records';
 import type { Self } from '../self.ts';
 import { hitsOf } from './chart.ts';
 import { ownerOf } from './holding.ts';
 import type { BannerView } from './holding.ts';
-import { OWNER_RECORD } from './owner.ts';
 import { groundOf } from './read.ts';
 
 /** By which a list names a patient. */

@@ -24,7 +24,7 @@ export const kindWords: Translation<typeof en> = {
   'administrator.kind.grant.revoke': 'سحب وصول',
   'administrator.kind.access.request': 'فتح سجلات بالتفويض',
   'administrator.kind.access.search': 'بحث بالتفويض',
-  'administrator.kind.access.report': 'إبلاغ عن فتح من المسؤول عن الرعاية',
+  'administrator.kind.access.report': 'فتح سجلات أو بحث فيها أو تصديرها أو طباعتها',
   'administrator.kind.recovery.start': 'بدء استعادة',
   'administrator.kind.recovery.veto': 'إيقاف استعادة',
   'administrator.kind.recovery.finish': 'إتمام استعادة',

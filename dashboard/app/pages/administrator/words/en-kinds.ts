@@ -22,7 +22,7 @@ export const kindWords = {
   'administrator.kind.grant.revoke': 'Access taken back',
   'administrator.kind.access.request': 'Records opened by a delegate',
   'administrator.kind.access.search': 'Search by a delegate',
-  'administrator.kind.access.report': 'Records opened or searched by somebody in charge',
+  'administrator.kind.access.report': 'Records opened, searched, exported or printed',
   'administrator.kind.recovery.start': 'Recovery started',
   'administrator.kind.recovery.veto': 'Recovery stopped',
   'administrator.kind.recovery.finish': 'Recovery finished',

@@ -11,6 +11,9 @@ export const words = {
   'auditor.filter.concerning': 'Concerning',
   'auditor.filter.concerning.hint':
     'First letters of an account number or transaction, or a professional’s name',
+  'auditor.filter.signer': 'Of this person, show',
+  'auditor.filter.signer.any': 'What they did, and what others did about them',
+  'auditor.filter.signer.by': 'Only what they did themselves',
   'auditor.filter.institution': 'Signed at',
   'auditor.filter.all': 'All institutions',
   'auditor.filter.from': 'From',

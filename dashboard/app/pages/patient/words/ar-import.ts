@@ -1,5 +1,8 @@
 /** Files from elsewhere. */
 export const importWords = {
+  'patient.import.example': 'أحتفظ بقياساتي في جدول خاص بي',
+  'patient.import.example.text':
+    'لكل عمود عنوان ولكل قياس سطر، ويُحفظ الجدول بصيغة CSV أو Excel. تصلح أيضاً عناوين وصيغ تواريخ أخرى: يُسأل عمّا هو غير واضح قبل تخزين أي شيء.',
   'patient.import.looking': 'جار النظر في الملف. لم يُخزن شيء بعد.',
   'patient.import.found': {
     zero: 'لا سجلات في هذا الملف.',
@@ -72,6 +75,7 @@ export const importWords = {
   'patient.import.ask.days': 'ما أول تاريخ في هذا الملف؟',
   'patient.import.ask.unit': 'بأي وحدة «{column}»؟',
   'patient.import.ask.column': 'ماذا يحمل «{column}»؟',
+  'patient.import.ask.column.time': 'التاريخ والوقت',
   'patient.import.ask.column.none': 'لا شيء من هذه',
   'patient.import.ask.people': 'سجلات من في هذا الملف تنتمي إلى سجلك؟',
   'patient.import.ask.done': 'متابعة',

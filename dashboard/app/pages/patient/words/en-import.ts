@@ -2,6 +2,9 @@ import { REJECT_TEXTS } from '#node/records';
 
 /** Files from elsewhere. What is wrong with a line reads as the command line says it. */
 export const importWords = {
+  'patient.import.example': 'I keep my readings in a table of my own',
+  'patient.import.example.text':
+    'Give each column a heading and each reading a line, and save the table as CSV or Excel. Other headings and ways to write a date work too: what is unclear is asked before anything is stored.',
   'patient.import.looking': 'Looking at the file. Nothing is stored yet.',
   'patient.import.found': {
     one: '{count} record is in this file. Nothing is stored yet.',
@@ -73,6 +76,7 @@ export const importWords = {
   'patient.import.ask.days': 'Which is the first date in this file?',
   'patient.import.ask.unit': 'In which unit is “{column}”?',
   'patient.import.ask.column': 'What does “{column}” hold?',
+  'patient.import.ask.column.time': 'Date and time',
   'patient.import.ask.column.none': 'None of these',
   'patient.import.ask.people': 'Whose records in this file belong into yours?',
   'patient.import.ask.done': 'Continue',
