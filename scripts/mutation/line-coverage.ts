@@ -11,6 +11,7 @@ import { Session } from 'node:inspector/promises';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
 import { importAfresh, installHooks, keepGeneration } from './module-hooks.ts';
 import { read, roomFiles, ROOT, stripped, testFiles } from './room.ts';
 import { load, NOT_MEASURED, runTest } from './trial.ts';
@@ -113,7 +114,17 @@ class Coverage {
   }
 }
 
+/** What is compiled before the profiler starts gets no counters, which make Argon2 and the curves many times slower. */
+async function compileLibraries(): Promise<void> {
+  const names = roomFiles().flatMap((file) => read(file).match(/(?<=')@noble\/[^']+/g) ?? []);
+  setFlagsFromString('--no-lazy');
+  setFlagsFromString('--no-flush-bytecode');
+  for (const name of new Set(names)) await import(name);
+  setFlagsFromString('--lazy');
+}
+
 async function main(isLinesAlone: boolean, only: string): Promise<void> {
+  await compileLibraries();
   installHooks(new Map());
   keepGeneration();
   const coverage = new Coverage();
