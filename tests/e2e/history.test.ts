@@ -17,8 +17,8 @@ import { Cuts } from './cuts.ts';
 const MINUTES = Number(process.env['HISTORY_MINUTES'] ?? 0);
 const SEED = process.env['HISTORY_SEED'] ?? 'history';
 const PATIENTS = ['maria', 'omar'];
-/** Between what one person writes: every check reads all of it from every node. */
-const PAUSE_MS = 1_500;
+/** Between what one person writes, 3,000 records at most: every check reads all of it from every node. */
+const PAUSE_MS = Math.max(1_500, MINUTES * 100);
 /** Records go out together, as a device sends them; one turn in so many has a document, and one is erased later. */
 const TOGETHER = 5;
 const LARGE_EACH = 7;
