@@ -27,6 +27,9 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
     await type(say('record.search.words'), 'hypertension');
     await enter();
     await doctor.getByRole('heading', { name: /records? with “hypertension”/ }).waitFor();
+    await type(say('record.search.words'), 'warfarin');
+    await enter();
+    await doctor.getByText(say('record.list.no-words.text')).waitFor();
   });
 
   it('and so can the way back in with the recovery code', async () => {
@@ -106,6 +109,9 @@ async function recover(world: ClinicWorld): Promise<void> {
     phone.waitForEvent('download'),
     visitor.press(say('public.recover.clinic.save')),
   ]);
+  await visitor.choose(say('public.sheet.kept'));
+  await visitor.press(say('public.recover.clinic.done'));
+  await visitor.hear(say('public.recover.clinic.next'));
   await office.menu(say('administrator.recovery.menu'));
   await office.attach(say('administrator.recovery.file'), await file.path());
   await office.press(say('administrator.recovery.submit'));
