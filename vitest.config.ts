@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
-/** Exhaustive and slow ones, some 350 s together: `npm test` runs them, `npm run check` does not. */
+/** Exhaustive and slow ones: `npm test` runs them, `npm run check` does not. */
 const THOROUGH = [
   'tests/unit/gateway/gateway.test.ts',
   'tests/unit/gateway/intake.test.ts',
@@ -63,10 +63,44 @@ const THOROUGH = [
   'tests/property/client/search-ways.test.ts',
   'tests/unit/dashboard/route-table.test.ts',
   'tests/unit/copies/copy-keeper.test.ts',
-  // Puts another module in the place of one that quick tests share.
-  'tests/unit/dashboard-app/kept-keyrings.test.ts',
   'tests/unit/dashboard-app/whole-life.test.ts',
 ];
+
+/** Some seconds each, too many for `npm run check`; unlike the thorough ones they run once more on a day to come. */
+const LONGER = [
+  'tests/property/crypto/scheme.test.ts',
+  'tests/property/ledger/map.test.ts',
+  'tests/property/ledger/stored-states.test.ts',
+  'tests/unit/cli/import-ask.test.ts',
+  'tests/unit/cli/import-inputs.test.ts',
+  'tests/unit/client/erased-records.test.ts',
+  'tests/unit/client/journey.test.ts',
+  'tests/unit/client/vault.test.ts',
+  'tests/unit/copies/sequences.test.ts',
+  'tests/unit/crypto/identity.test.ts',
+  'tests/unit/crypto/sharing.test.ts',
+  'tests/unit/crypto/transplants.test.ts',
+  'tests/unit/dashboard-app/overseers.test.ts',
+  'tests/unit/dashboard-app/search.test.ts',
+  'tests/unit/dashboard/events.test.ts',
+  'tests/unit/dashboard/mailing.test.ts',
+  'tests/unit/dashboard/security-table.test.ts',
+  'tests/unit/dashboard/server.test.ts',
+  'tests/unit/devnet/scenario.test.ts',
+  'tests/unit/fhir/reading.test.ts',
+  'tests/unit/fhir/writing.test.ts',
+  'tests/unit/gateway/enrolment.test.ts',
+  'tests/unit/gateway/provisional.test.ts',
+  'tests/unit/records/ranges.test.ts',
+  'tests/unit/runtime/joining.test.ts',
+  'tests/unit/storage/ledger-store.test.ts',
+  'tests/unit/storage/private-rows.test.ts',
+];
+
+/** What only Vite can load: JSX, the worker's address, a module in the place of another. */
+const PAGES = ['accounts', 'kept-keyrings', 'plain-lines', 'printing'].map(
+  (name) => `tests/unit/dashboard-app/${name}.test.ts`,
+);
 
 /** Vitest leaves one core free, which on two cores leaves one test file at a time. */
 const WORKERS = Math.max(2, availableParallelism() - 1);
@@ -78,7 +112,9 @@ const project = (name: string, extra: object = {}) => ({
   test: {
     name,
     include: [`tests/${name}/**/*.test.ts`],
-    exclude: ['**/planted/**', ...THOROUGH],
+    exclude: ['**/planted/**', ...THOROUGH, ...LONGER, ...PAGES],
+    // Node loads the sources itself, as it does for users: through Vite every use of an import is a call.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     // For what hangs: on a busy machine everything takes many times as long, and no test is there to be quick.
     testTimeout: 600_000,
     hookTimeout: 600_000,
@@ -94,6 +130,8 @@ export default defineConfig({
     projects: [
       project('unit', SHARED),
       project('property', SHARED),
+      project('pages', { include: PAGES, exclude: [], experimental: {} }),
+      project('longer', { ...SHARED, include: LONGER, exclude: [] }),
       project('thorough', { include: THOROUGH, exclude: [] }),
       project('vectors'),
       project('contract'),

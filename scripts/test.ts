@@ -91,12 +91,17 @@ async function vitest(args: string[], environment: NodeJS.ProcessEnv, priority =
 /** The quick tests of what may ask for the time once more, on a day that is still to come: each day another of them. */
 async function onDayAhead(environment: NodeJS.ProcessEnv): Promise<Tally> {
   const rooms = (await readdir(join(ROOT, 'tests/unit'))).filter((room) => !TIMELESS.has(room));
-  const args = ['--project', 'unit', ...rooms.map((room) => `tests/unit/${room}/`)];
+  const args = [
+    ...['unit', 'pages', 'longer'].flatMap((project) => ['--project', project]),
+    ...rooms.map((room) => `tests/unit/${room}/`),
+  ];
   const days = daysAhead(Date.now());
   const ahead = days[Math.floor(Date.now() / 86_400_000) % days.length];
   if (ahead === undefined) return NOTHING;
   const { name, day, zone } = ahead;
-  say(`\nonce more, ${name}: ${day} in ${zone} (alone: TZ=${zone} npm run check -- --date ${day})`);
+  say(
+    `\nonce more, ${name}: ${day} in ${zone} (alone: TZ=${zone} npm run check -- --project longer --date ${day})`,
+  );
   const then = { ...environmentOn(day, environment, Date.now()), TZ: zone };
   return await vitest(args, then, GIVES_WAY);
 }
@@ -126,6 +131,8 @@ if (asked && date === undefined) {
 }
 const environment: NodeJS.ProcessEnv = {
   ...process.env,
+  // Hundreds of processes load the same sources.
+  NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
   PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
 };
 if (await drivesBrowser()) {

@@ -7,7 +7,14 @@ const TIMEOUT_MS = 900_000;
 
 function coverage(...args: string[]): { readonly code: number | null; readonly output: string } {
   const command = ['--no-warnings', 'scripts/mutation/line-coverage.ts', ...args];
-  const done = spawnSync(process.execPath, command, { cwd: root, encoding: 'utf8', timeout: TIMEOUT_MS });
+  // Code out of the cache has no counters.
+  const env = { ...process.env, NODE_DISABLE_COMPILE_CACHE: '1' };
+  const done = spawnSync(process.execPath, command, {
+    cwd: root,
+    env,
+    encoding: 'utf8',
+    timeout: TIMEOUT_MS,
+  });
   return { code: done.status, output: `${done.stdout}${done.stderr}` };
 }
 
