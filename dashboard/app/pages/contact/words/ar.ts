@@ -13,8 +13,8 @@ export const words: Translation<typeof en> = {
   'contact.nobody.doctor.link': 'مرضاي',
   'contact.newest': 'آخر رسالة:',
   'contact.nothing': 'لا رسائل بعد',
-  'contact.over': 'لم يعد طبيبك',
-  'contact.over.text': 'لم يعد {name} يتولى رعايتك. يمكنك قراءة ما كُتب، ولا يمكن كتابة جديد.',
+  'contact.over': 'انتهت الرعاية',
+  'contact.over.text': 'انتهت رعايتك لدى {name}. يمكنك قراءة ما كُتب، ولا يمكن كتابة جديد.',
   'contact.with': 'الرسائل مع {name}',
   'contact.urgent.patient':
     'ليست للطوارئ: قد يستغرق الجواب أياما. إن احتجت إلى مساعدة الآن فاتصل برقم الطوارئ، مثلا 112 أو 911.',
@@ -36,7 +36,7 @@ export const words: Translation<typeof en> = {
   'contact.advice.readers':
     'لا يقرؤه غيركما، إلا إذا أضافه الطبيب المعالج إلى السجل. ما لا يحتمل الانتظار يحتاج إلى اتصال.',
   'contact.advice.send': 'أرسل الرد',
-  'contact.advice.sent': 'وصل ردك إلى مؤسسته.',
+  'contact.advice.sent': 'وصل ردك إلى مؤسسة الطرف الآخر.',
   'contact.advice.unopened': {
     one: 'رسالة واحدة يتعذر فتحها. اطلبها مجددا.',
     two: 'رسالتان يتعذر فتحهما. اطلبهما مجددا.',

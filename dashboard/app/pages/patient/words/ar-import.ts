@@ -105,5 +105,5 @@ export const importWords = {
   'patient.import.reject.other-person': 'عن شخص آخر',
   'patient.import.reject.no-rows': 'عناوين بلا صفوف',
   'patient.import.unnamed': 'شخص لا يرد اسمه في الملف',
-  'patient.import.unnamed.one': 'شخص بلا اسم، علامته «{id}»',
+  'patient.import.unnamed.one': 'شخص بلا اسم، بالعلامة «{id}»',
 };

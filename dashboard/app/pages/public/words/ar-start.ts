@@ -5,7 +5,7 @@ export const words: Translation<typeof en> = {
   'public.start.title': 'سجلات صحية تبقى لك',
   'public.start.lead': 'تُقفل السجلات في متصفحك وتحفظها عدة مؤسسات معا. لا تستطيع أي منها قراءتها.',
   'public.start.network': 'شاهد الشبكة وهي تعمل',
-  'public.start.inside': 'مسجّل الدخول باسم {name}',
+  'public.start.inside': 'تم تسجيل الدخول باسم {name}',
   'public.start.go': 'اذهب إلى صفحاتك',
   'public.start.patient': 'التسجيل كمريض',
   'public.start.patient.about': 'بضعة أسئلة، ثم تتحقق هذه المؤسسة من هويتك.',

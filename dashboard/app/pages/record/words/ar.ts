@@ -23,9 +23,9 @@ export const words: Translation<typeof en> = {
   'record.list.no-words.text': 'قد يرد الدواء أو النتيجة باسم آخر. انظر الملخص أيضا.',
   'record.list.empty': 'لا شيء من هذا النوع في السجل',
   'record.list.list': 'السجلات، الأحدث أولا',
-  'record.list.by': 'كتبه {name}',
+  'record.list.by': 'المصدر: {name}',
   'record.list.by.me': 'أضفته أنت',
-  'record.list.by.patient': 'أضافه المريض',
+  'record.list.by.patient': 'أُضيف من حساب المريض',
   'record.list.undated': 'بلا تاريخ',
   'record.list.measured': 'قاسته الأجهزة',
   'record.list.newest':

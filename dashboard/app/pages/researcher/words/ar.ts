@@ -109,7 +109,7 @@ export const words: Translation<typeof en> = {
   'researcher.ask.nobody': 'لا مريض له هذه البطاقة.',
   'researcher.ask.whom': 'من يُسأل',
   'researcher.ask.whom.patient': 'المريض',
-  'researcher.ask.whom.doctor': '{name} ({home})، الطبيب المعالج',
+  'researcher.ask.whom.doctor': '{name} ({home})، جهة رعاية المريض',
   'researcher.ask.message': 'ماذا تطلب ولماذا؟',
   'researcher.ask.message.hint': 'اذكر الفئات والأشهر ومن سيرى البيانات.',
   'researcher.ask.message.missing': 'اكتب ما تطلبه',
