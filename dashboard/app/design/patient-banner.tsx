@@ -1,6 +1,7 @@
 import './patient-banner.css';
 import type { BannerView } from '../worker/record/holding.ts';
 import { said } from '../words/reading/said.ts';
+import { listText } from '../words/manner.ts';
 import { t } from '../words/translate.ts';
 import { Data } from './data.tsx';
 
@@ -11,7 +12,7 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Data>{name}</Data>}</p>
       {identity.length === 0 ? null : (
-        <p class={hasDied ? 'is-grave' : undefined}>{identity.map(said).join(t('design.comma'))}</p>
+        <p class={hasDied ? 'is-grave' : undefined}>{listText(identity.map(said))}</p>
       )}
       {directives.map((directive, i) => (
         <p key={i} class="is-grave">
@@ -24,7 +25,7 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
           {allergies.length === 0 ? (
             <dd>{gap === null ? said(noAllergies) : t(`clinical.gap.${gap}`)}</dd>
           ) : (
-            <dd class="is-grave">{allergies.map(said).join('; ')}</dd>
+            <dd class="is-grave">{listText(allergies.map(said), '; ')}</dd>
           )}
           {gap === null || allergies.length === 0 ? null : <dd>({t(`clinical.gap.rest.${gap}`)})</dd>}
           {unreadAllergies === 0 ? null : (

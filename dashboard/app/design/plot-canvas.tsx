@@ -2,8 +2,8 @@ import { useEffect, useRef } from 'preact/hooks';
 import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { clockText, dateText, numberText } from '../words/dates.ts';
-import { t } from '../words/translate.ts';
-import { axisOf, columnsOf, whenText, withGaps } from './plot-series.ts';
+import { isolated, t } from '../words/translate.ts';
+import { axisOf, columnsOf, whenText, withGaps, withUnit } from './plot-series.ts';
 import type { PlotLine, PlotSeries } from './plot-series.ts';
 
 const DAY_S = 86_400;
@@ -121,7 +121,7 @@ function drawnAs(
   return [
     ...(line.lows === undefined ? [] : [edge(t('record.plot.lowest')), edge(t('record.plot.highest'))]),
     {
-      label: unit === '' ? line.label : `${line.label} (${unit})`,
+      label: withUnit(line.label, unit),
       stroke: () => color('--plot-line'),
       width: 1.75,
       ...(isSecond ? { dash: DASH } : {}),
@@ -210,7 +210,7 @@ function timeLabels(splits: readonly number[]): string[] {
   let before = '';
   return splits.map((at) => {
     // Without its year, unless there are several.
-    const day = dateText(at * 1000).slice(0, isLong ? undefined : -5);
+    const day = isolated(dateText(at * 1000).slice(0, isLong ? undefined : -5));
     if (step >= DAY_S) return day;
     const isNew = day !== before;
     before = day;

@@ -1,4 +1,5 @@
 import { dateText, minuteText } from '../words/dates.ts';
+import { listText } from '../words/manner.ts';
 
 type Numbers = Float64Array | readonly number[];
 
@@ -96,3 +97,6 @@ export function axisOf(
   if (spanMs === undefined || !isWhole) return [low, high];
   return [Math.min(spanMs[0], first) / 1000, Math.max(spanMs[1], last) / 1000];
 }
+
+export const withUnit = (label: string, unit: string): string =>
+  unit === '' ? label : listText([label, `(${unit})`], ' ');

@@ -2,13 +2,14 @@ import './plot.css';
 import type { ComponentType } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { numberText } from '../words/dates.ts';
+import { listText } from '../words/manner.ts';
 import { t } from '../words/translate.ts';
 import { Button } from './button.tsx';
 import { Data, Time } from './data.tsx';
 import { Loading } from './loading.tsx';
 import { bandsOf, grainOf, partOf } from './plot-bands.ts';
 import { extremesOf } from './extremes.ts';
-import { whenText } from './plot-series.ts';
+import { whenText, withUnit } from './plot-series.ts';
 import type { PlotLine, PlotSeries } from './plot-series.ts';
 import { Table } from './table.tsx';
 
@@ -83,7 +84,9 @@ function Words({ series }: { series: PlotSeries }) {
     if (extremes === undefined) return [];
     const facts = { low: numberText(extremes.low), high: numberText(extremes.high), unit };
     const range =
-      lines.length === 1 ? t('record.plot.range', facts) : `${label}: ${t('record.plot.range', facts)}`;
+      lines.length === 1
+        ? t('record.plot.range', facts)
+        : listText([label, t('record.plot.range', facts)], ': ');
     return reference === undefined ? [range] : [range, referenceText(reference, unit)];
   });
   const when = t('record.plot.summary', {
@@ -144,8 +147,6 @@ function PlotTable({ series }: { series: PlotSeries }) {
     />
   );
 }
-
-const withUnit = (label: string, unit: string): string => (unit === '' ? label : `${label} (${unit})`);
 
 function Value({ line: { reference, values, bounds }, i }: { line: PlotLine; i: number }) {
   const value = values[i] ?? Number.NaN;

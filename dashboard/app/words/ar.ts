@@ -1,6 +1,8 @@
 import type { words as en } from './en.ts';
 import type { Translation } from './words.ts';
 
+export { manner } from './arabic/manner.ts';
+
 /** Kept in the order of en.ts; the compiler says which key is missing. */
 export const words: Translation<typeof en> = {
   'shell.name': 'PHR Mesh',
@@ -31,7 +33,7 @@ export const words: Translation<typeof en> = {
     'ما كتبته يستطيع البقاء في هذا المتصفح مقفلا: لا يفتحه إلا حسابك. على حاسوب يستخدمه آخرون أيضا أزله.',
   'shell.drafts.keep': 'احتفظ به وسجل الخروج',
   'shell.drafts.drop': 'أزله وسجل الخروج',
-  'shell.signed-in-as': 'مسجّل الدخول باسم',
+  'shell.signed-in-as': 'تم تسجيل الدخول باسم',
   'shell.role.patient': 'مريض',
   'shell.role.doctor': 'طبيب',
   'shell.role.researcher': 'باحث',

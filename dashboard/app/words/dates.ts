@@ -25,7 +25,8 @@ function formatOf(tag: string, timeZone: string | undefined): Intl.DateTimeForma
     minute: '2-digit',
     second: '2-digit',
     hourCycle: 'h23',
-    timeZoneName: 'short',
+    // The short names of zones are Latin in Arabic too; the distance from Greenwich is not.
+    timeZoneName: tag === 'en-GB' ? 'short' : 'shortOffset',
     ...(timeZone === undefined ? {} : { timeZone }),
   });
   formats.set(key, format);
@@ -47,7 +48,7 @@ function partsOf(timeMs: number, timeZone: string | undefined): Parts {
     year: part('year'),
     clock: `${part('hour')}:${part('minute')}`,
     seconds: part('second'),
-    zone: part('timeZoneName'),
+    zone: tag === 'en-GB' ? part('timeZoneName') : part('timeZoneName').replace(/\+0$/, ''),
   };
 }
 

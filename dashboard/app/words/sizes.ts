@@ -1,4 +1,5 @@
 import { numberText } from './dates.ts';
+import { manner } from './manner.ts';
 
 const UNITS = ['B', 'kB', 'MB', 'GB'] as const;
 
@@ -10,5 +11,5 @@ export function sizeText(bytes: number): string {
     value /= 1_000;
     unit += 1;
   }
-  return `${numberText(value, unit === 0 ? 0 : 1)} ${UNITS[unit]}`;
+  return `${numberText(value, unit === 0 ? 0 : 1)} ${manner().unit(UNITS[unit] ?? '')}`;
 }

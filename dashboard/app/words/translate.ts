@@ -3,7 +3,7 @@ import { words as base } from './en.ts';
 import { SECTIONS } from './loaders.ts';
 import type { Section, WordKey } from './loaders.ts';
 import { LANGUAGES } from './words.ts';
-import type { Language, Message, Words } from './words.ts';
+import type { Language, Manner, Message, Words } from './words.ts';
 
 export type WordFacts = Readonly<Record<string, string | number>>;
 
@@ -19,6 +19,8 @@ const done = new Set<string>();
 const rules = new Map<string, Intl.PluralRules>();
 /** Only tests ask for the pseudo language: it comes when it is chosen. */
 let pseudo = (text: string): string => text;
+/** It comes with the Arabic words of the shell. */
+export let arabicManner: Manner | undefined;
 
 /** What a person reads, in the language of the page. English stands in for a word that has no translation yet. */
 export function t(key: WordKey, facts?: WordFacts): string;
@@ -60,7 +62,7 @@ const grouping = new Intl.NumberFormat('en-GB');
 const grouped = (count: number): string => grouping.format(count);
 
 /** A name or code keeps its own direction inside a right-to-left sentence (Unicode FSI, PDI). */
-function isolated(fact: string): string {
+export function isolated(fact: string): string {
   return language.value === 'ar' ? `\u2068${fact}\u2069` : fact;
 }
 
@@ -74,9 +76,14 @@ export async function loadWords(sections: readonly Section[]): Promise<void> {
   ]);
 }
 
-async function once(name: string, tag: 'en' | 'ar', load: () => Promise<{ words: Words }>): Promise<void> {
+async function once(
+  name: string,
+  tag: 'en' | 'ar',
+  load: () => Promise<{ words: Words; manner?: Manner }>,
+): Promise<void> {
   if (done.has(name)) return;
-  const { words } = await load();
+  const { words, manner } = await load();
+  arabicManner ??= manner;
   for (const [key, message] of Object.entries(words)) loaded[tag].set(key, message);
   done.add(name);
 }

@@ -17,6 +17,7 @@ import type { PageProps } from '../../router/routes.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { listText, manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { CareTable } from './care-table.tsx';
@@ -128,9 +129,14 @@ function DoctorFields(props: {
   const { free, doctor, problems } = props;
   const [text, setText] = useState('');
   const about = ({ profile, home }: Doctor): string =>
-    [profile?.speciality, home, profile?.number].filter(Boolean).join(' · ');
+    listText(
+      [manner().speciality(profile?.speciality ?? ''), home, profile?.number ?? ''].filter(Boolean),
+      ' · ',
+    );
   // Who was chosen stays in sight: nobody proposes whom the page does not show.
-  const shown = free.filter((one) => one.id === doctor || isNamed(`${one.name} ${about(one)}`, text));
+  const shown = free.filter(
+    (one) => one.id === doctor || isNamed(`${one.name} ${about(one)} ${one.profile?.speciality ?? ''}`, text),
+  );
   return (
     <>
       <TextField

@@ -4,6 +4,7 @@ import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { CallError } from '../../worker/call-error.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { IdentityFields, missingIn } from '../parts/identity-fields.tsx';
 import type { Identity } from '../parts/identity-fields.tsx';
@@ -98,7 +99,7 @@ function Answer({ found: { matches, unchecked }, before }: { found: Found; befor
         </Notice>
       )}
       {unchecked.length === 0 ? null : (
-        <p>{t('administrator.move.unchecked', { names: unchecked.join(', ') })}</p>
+        <p>{t('administrator.move.unchecked', { names: listText(unchecked) })}</p>
       )}
     </div>
   );

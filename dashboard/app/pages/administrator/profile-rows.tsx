@@ -3,6 +3,7 @@ import type { SummaryRow } from '../../design/index.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../words/dates.ts';
+import { manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { roleText, StateTag } from './states.tsx';
 import { whoText } from './who.tsx';
@@ -34,7 +35,7 @@ function saidRows(profile: NonNullable<Detail['profile']>, role: string): Summar
           row('born', birthDate === '' ? '' : dateText(Date.parse(birthDate), 'UTC')),
           { label: t('administrator.profile.sex'), value: t(`administrator.sex.${sex || 'unknown'}`) },
         ]
-      : [row('speciality', speciality)]),
+      : [row('speciality', manner().speciality(speciality))]),
     row(role === 'patient' ? 'number' : 'licence', number),
     row('contact', contact),
     ...(message === '' ? [] : [row('message', message)]),

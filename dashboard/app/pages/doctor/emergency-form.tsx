@@ -17,6 +17,7 @@ import { useAction } from '../../state/use-action.ts';
 import type { PersonView } from '../../worker/record/person.ts';
 import { purposeName } from '../../words/clinical/names.ts';
 import { said } from '../../words/reading/said.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { useWraps } from '../account/account-name.ts';
 import { Confirm } from '../account/confirm.tsx';
@@ -165,7 +166,5 @@ const reasonText = (reason: (typeof REASONS)[number]): string =>
 /** As the request will name her. */
 function aboutText(known: PersonView | undefined, typed: Values): string {
   const { name, born } = known ?? { name: typed.name.trim(), born: '' };
-  return [personText(name, typed.patient), ...(born === '' ? [] : [said({ date: born })])].join(
-    t('design.comma'),
-  );
+  return listText([personText(name, typed.patient), ...(born === '' ? [] : [said({ date: born })])]);
 }

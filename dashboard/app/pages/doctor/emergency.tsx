@@ -145,7 +145,8 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
       </span>
       {isMine ? null : (
         <p>
-          {t('doctor.emergency.by')} <Data>{personText(line.doctorName, line.doctor)}</Data>,{' '}
+          {t('doctor.emergency.by')} <Data>{personText(line.doctorName, line.doctor)}</Data>
+          {t('design.comma')}
           <Data>{line.doctorHome}</Data>
         </p>
       )}

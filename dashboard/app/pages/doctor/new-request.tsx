@@ -4,6 +4,7 @@ import type { Problem } from '../../design/index.ts';
 import { query } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AskedPerson } from '../../worker/doctor/requests.ts';
+import { manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { KeptForm } from '../parts/kept-form.tsx';
 import { Ready } from '../parts/ready.tsx';
@@ -89,7 +90,7 @@ function AskForm(props: About & { asked: AskedPerson[] }) {
                 kind === 'patient'
                   ? t('doctor.request.to.patient', { home })
                   : t('doctor.request.to.doctor', { name: personText(name, id), home }),
-              ...(speciality === '' ? {} : { hint: speciality }),
+              ...(speciality === '' ? {} : { hint: manner().speciality(speciality) }),
             }))}
           />
           <TextArea

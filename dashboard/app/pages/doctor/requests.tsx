@@ -103,7 +103,12 @@ function Line({
     <li>
       <span class="line-title">
         <Data>{patient === other ? about : personText(otherName, other)}</Data>
-        {otherHome === '' ? null : <span class="soft">, {<Data>{otherHome}</Data>}</span>}
+        {otherHome === '' ? null : (
+          <span class="soft">
+            {t('design.comma')}
+            <Data>{otherHome}</Data>
+          </span>
+        )}
       </span>
       <span class="line-end">
         <Tag tone={tone}>{statusText(status)}</Tag>

@@ -60,7 +60,8 @@ function Line({ grant, unread }: { grant: SharedGrant; unread: number | undefine
               {t('doctor.shared.by')} <Data>{personText(issuerName, issuer)}</Data>
             </>
           )}
-          , <Data>{home}</Data>
+          {t('design.comma')}
+          <Data>{home}</Data>
         </span>
         <span>{purpose === '' ? t('design.unknown') : purposeName(purpose)}</span>
         <span>

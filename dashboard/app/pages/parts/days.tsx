@@ -7,6 +7,7 @@ import type { ReadView } from '../../worker/record/read.ts';
 import { writtenDayText } from '../../words/dates.ts';
 import { categoryName, signName } from '../../words/clinical/names.ts';
 import { said } from '../../words/reading/said.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { Marks, ReadLine } from './read-line.tsx';
 
@@ -20,7 +21,7 @@ export function Days(props: { lines: readonly RecordLine[]; base: string; childr
   return (
     <section class="panel" aria-label={t('record.list.list')}>
       {stretchesOf(days.filter(([day]) => day !== '')).map(({ first, last, lines: some }) => {
-        const title = [...new Set([first, last])].map((day) => writtenDayText(day)).join(' – ');
+        const title = listText([...new Set([first, last])].map(writtenDayText), ' – ');
         return <Group key={last} title={<Data>{title}</Data>} lines={some} base={base} />;
       })}
       {children}

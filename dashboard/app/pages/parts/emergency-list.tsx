@@ -2,6 +2,7 @@ import './parts.css';
 import { Agreed, Button, Data, Empty, Panel, Summary, Tag, Time } from '../../design/index.ts';
 import type { SummaryRow, Tone } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { Who, whoText } from '../administrator/who.tsx';
 import { useQuestion } from '../../state/use-question.ts';
@@ -98,8 +99,10 @@ function Parties({ line }: { line: Line }) {
 function aboutRows({ about }: Line): SummaryRow[] {
   if (about === null) return [];
   const bornMs = Date.parse(about.born);
-  const born = Number.isNaN(bornMs) ? '' : `${t('design.comma')}${dateText(bornMs, 'UTC')}`;
-  return [{ label: t('administrator.emergency.about'), value: <Data>{`${about.name}${born}`}</Data> }];
+  const born = Number.isNaN(bornMs) ? [] : [dateText(bornMs, 'UTC')];
+  return [
+    { label: t('administrator.emergency.about'), value: <Data>{listText([about.name, ...born])}</Data> },
+  ];
 }
 
 function Acts({ may, onAsk }: { may: Line['may']; onAsk: (act: Act) => void }) {
@@ -182,7 +185,7 @@ function rowsOf(line: Line): SummaryRow[] {
         ? t(
             `administrator.emergency.verdict.${line.verdict === 'justified' ? 'justified' : 'not-justified'}`,
             {
-              name: line.reviewedBy.map(whoText).join(t('design.comma')),
+              name: listText(line.reviewedBy.map(whoText)),
             },
           )
         : t('administrator.emergency.verdict.none'),

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { Button, Link, Panel } from '../../design/index.ts';
 import type { Gap, HoldingView } from '../../worker/record/holding.ts';
 import { said } from '../../words/reading/said.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 
 const SHOWN_FIRST = 8;
@@ -29,7 +30,7 @@ export function Holds({ sections, gap = null, ...place }: Held) {
   // Where nothing stands, each section says so itself; of a share, which leaves out most, one line does.
   const isPart = sections.some((section) => section.gap === null);
   const unshared = sections.filter((section) => section.gap === 'unshared');
-  const names = unshared.map(({ section }) => said({ word: `section.${section}` })).join(t('design.comma'));
+  const names = listText(unshared.map(({ section }) => said({ word: `section.${section}` })));
   return (
     <div class="holds">
       {gap === null || !isPart ? null : <p class="holds-gap">{t(`clinical.gap.rest.${gap}`)}</p>}

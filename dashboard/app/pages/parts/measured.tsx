@@ -12,6 +12,7 @@ import type { SeriesPage, SeriesView } from '../../worker/record/series.ts';
 import { hasUsual, signName } from '../../words/clinical/names.ts';
 import { numberText } from '../../words/dates.ts';
 import { said } from '../../words/reading/said.ts';
+import { manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 
 /** Months back; 0 for a whole life. */
@@ -97,7 +98,7 @@ function OnePlot({ one, height }: { one: SeriesView; height: number }) {
         series={{
           spanMs,
           timesMs,
-          unit,
+          unit: manner().unit(unit),
           label: title,
           // Laboratories measure now and then: the line goes on between their results.
           ...(name === null ? {} : { gapMs: Infinity, isByDay: true }),

@@ -4,6 +4,7 @@ import { Button, Data, Empty, Failure, Panel, Progress } from '../../design/inde
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { IdentityFields, missingIn } from './identity-fields.tsx';
 import type { Identity } from './identity-fields.tsx';
@@ -92,7 +93,7 @@ function Answer(props: {
         </ul>
       )}
       {answer.unchecked.length === 0 ? null : (
-        <p>{t('doctor.find.unchecked', { names: answer.unchecked.join(', ') })}</p>
+        <p>{t('doctor.find.unchecked', { names: listText(answer.unchecked) })}</p>
       )}
     </div>
   );

@@ -1,6 +1,7 @@
 import { Tag } from '../../design/index.ts';
 import type { ReadView } from '../../worker/record/read.ts';
 import { said } from '../../words/reading/said.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 
 /** Of a letter, a list has the beginning; its page has all. */
@@ -49,8 +50,6 @@ export function Marks({ read: { struck, flags } }: { read: ReadView }) {
 
 /** Value and parts in one line. */
 export function foundText({ value, parts }: ReadView): string {
-  const named = parts.map((part) =>
-    [said(part.name), said(part.value)].filter((one) => one !== '').join(': '),
-  );
-  return [said(value), ...named].filter((one) => one !== '').join('; ');
+  const named = parts.map((part) => listText([said(part.name), said(part.value)].filter(Boolean), ': '));
+  return listText([said(value), ...named].filter(Boolean), '; ');
 }

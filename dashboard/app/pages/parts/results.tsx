@@ -1,6 +1,7 @@
 import { Data, Panel, Table } from '../../design/index.ts';
 import type { ResultView } from '../../worker/record/results.ts';
 import { said } from '../../words/reading/said.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { SparkLine } from '../record/spark-line.tsx';
 import { rangeText } from './range-text.ts';
@@ -53,7 +54,7 @@ function Found({ result: { value, flags } }: { result: ResultView }) {
         <Data>{said(value)}</Data>
       </strong>{' '}
       {flags.length === 0 ? null : (
-        <span class="is-outside">{flags.map((flag) => said({ word: flag })).join(t('design.comma'))}</span>
+        <span class="is-outside">{listText(flags.map((flag) => said({ word: flag })))}</span>
       )}
     </>
   );

@@ -1,5 +1,6 @@
 import { categoryNames } from '../../words/clinical/names.ts';
 import { writtenDayText } from '../../words/dates.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 
 /** Of these a share for care has all that still holds, whatever its date: see `heldBefore` where it is signed. */
@@ -19,7 +20,7 @@ export function exactMonthsText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all').toSorted();
   const runs = Map.groupBy(dated, (month, i) => numberOf(month) - i);
   const undated = months.includes('all') ? [t('clinical.period.all')] : [];
-  return [...[...runs.values()].map(monthsText), ...undated].join(t('design.comma'));
+  return listText([...[...runs.values()].map(monthsText), ...undated]);
 }
 
 /** From when a share is, with what goes along from before. */
@@ -30,9 +31,10 @@ export function periodText(share: {
 }): string {
   const { months, categories, purpose } = share;
   const whole = purpose === 'HRESCH' ? [] : categories.filter((category) => WHOLE.has(category));
-  return [
+  const parts = [
     monthsText(months),
     ...(months.includes('all') ? [t('clinical.period.all')] : []),
     ...(whole.length === 0 ? [] : [t('sharing.new.whole', { names: categoryNames(whole) })]),
-  ].join('; ');
+  ];
+  return listText(parts, '; ');
 }

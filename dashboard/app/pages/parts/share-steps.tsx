@@ -3,6 +3,7 @@ import type { Problem, Step } from '../../design/index.ts';
 import type { Recipient } from '../../worker/record/recipients.ts';
 import { dateText, writtenDayText } from '../../words/dates.ts';
 import { categoryName, categoryNames, purposeName } from '../../words/clinical/names.ts';
+import { listText, manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { personText } from './names.ts';
 import { periodText } from './share-period.ts';
@@ -43,8 +44,11 @@ export function shareSteps(recipients: readonly Recipient[], nowMs: number): Ste
 
 export function recipientText({ name, id, speciality, home, role }: Recipient): string {
   // A researcher may have a doctor's speciality.
-  const what = role === 'researcher' ? t('shell.role.researcher') : speciality || t('shell.role.doctor');
-  return `${personText(name, id)} (${what}${t('design.comma')}${home})`;
+  const what =
+    role === 'researcher'
+      ? t('shell.role.researcher')
+      : manner().speciality(speciality) || t('shell.role.doctor');
+  return listText([personText(name, id), `(${listText([what, home])})`], ' ');
 }
 
 function whoStep(recipients: readonly Recipient[]): Step<ShareValues> {

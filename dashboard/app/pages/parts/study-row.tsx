@@ -1,10 +1,16 @@
 import type { Study } from '#node/records';
 import { Data } from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 
 /** The row of a summary that names a study; none without one. */
 export const studyRow = (study: Study | null): SummaryRow[] =>
   study === null
     ? []
-    : [{ label: t('sharing.study'), value: <Data>{`${study.title} (${study.protocol})`.trim()}</Data> }];
+    : [
+        {
+          label: t('sharing.study'),
+          value: <Data>{listText([study.title, `(${study.protocol})`], ' ').trim()}</Data>,
+        },
+      ];

@@ -3,6 +3,7 @@ import { Data, Link, Notice, Page as Frame, Panel, Summary, Time } from '../../d
 import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AccessLine } from '../../worker/patient/access-lines.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { actorText, actText } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';
@@ -58,7 +59,7 @@ function Line({ line, signers, blockHash }: LineView) {
                 ),
               },
               { label: t('patient.line.transaction'), value: <Data isCode>{line.transaction}</Data> },
-              { label: t('patient.line.signed'), value: <Data>{signers.join(', ')}</Data> },
+              { label: t('patient.line.signed'), value: <Data>{listText(signers)}</Data> },
             ]}
           />
         </details>

@@ -119,7 +119,9 @@ function Visit({ lines }: { lines: readonly AccessLine[] }) {
         <Time atMs={newest.timeMs} />
         {role === undefined ? null : (
           <span>
-            {t(`shell.role.${role}`)}, <Data>{newest.actorHome}</Data>
+            {t(`shell.role.${role}`)}
+            {t('design.comma')}
+            <Data>{newest.actorHome}</Data>
           </span>
         )}
         <Tag tone={newest.certainty === 'word' ? 'busy' : 'plain'}>

@@ -2,6 +2,7 @@ import { useRef, useState } from 'preact/hooks';
 import { Button, DateField, ErrorSummary, FileField, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { startUpload } from '../../state/uploads.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { localNow } from '../parts/typed-values.ts';
 import { UploadList } from './upload-list.tsx';
@@ -93,7 +94,10 @@ function Titles(props: {
     <TextField
       key={i}
       name={fieldOf(i)}
-      label={[t('patient.document.name'), ...(titles.length > 1 ? [files[i]?.name] : [])].join(': ')}
+      label={listText(
+        [t('patient.document.name'), ...(titles.length > 1 ? [files[i]?.name ?? ''] : [])],
+        ': ',
+      )}
       {...(i === 0 ? { hint: t('patient.document.name.hint') } : {})}
       value={title}
       onInput={(next) => onChange(titles.with(i, next))}

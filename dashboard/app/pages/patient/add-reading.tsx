@@ -3,6 +3,7 @@ import { CommitLine, DateField, Link, Notice, SelectField, TextField } from '../
 import type { Problem } from '../../design/index.ts';
 import type { Written } from '../../worker/record/writing.ts';
 import { signName } from '../../words/clinical/names.ts';
+import { manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { KeptForm } from '../parts/kept-form.tsx';
 import { checkReading, MEASURES } from './reading-check.ts';
@@ -77,7 +78,7 @@ function Fields(props: {
 }) {
   const { form, set, problems } = props;
   const isPressure = form.code === '85354-9';
-  const unit = MEASURES.find(({ code }) => code === form.code)?.unit ?? '';
+  const unit = manner().unit(MEASURES.find(({ code }) => code === form.code)?.unit ?? '');
   return (
     <>
       <SelectField

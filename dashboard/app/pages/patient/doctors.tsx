@@ -3,6 +3,7 @@ import { Button, Data, Empty, Agreed, Page as Frame, Panel } from '../../design/
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorLine } from '../../worker/patient/care.ts';
 import { dateText } from '../../words/dates.ts';
+import { listText, manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { useQuestion } from '../../state/use-question.ts';
@@ -73,7 +74,7 @@ function Doctor({ doctor, onAsk }: { doctor: DoctorLine; onAsk: (asked: Asked) =
     <li>
       <span class="line-title">{name}</span>
       <span class="line-facts">
-        <Data>{[speciality, home].filter((part) => part !== '').join(', ')}</Data>
+        <Data>{listText([manner().speciality(speciality), home].filter(Boolean))}</Data>
         {doctor.changedMs === 0 ? null : (
           <span>
             {t(status === 'ended' ? 'patient.doctors.until' : 'patient.doctors.since', {

@@ -1,6 +1,7 @@
 import { Data, Table } from '../../design/index.ts';
 import { unitName } from '#node/records';
 import type { RejectFacts } from '#node/records';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { words } from './words/en.ts';
 
@@ -9,7 +10,7 @@ type RejectKey = Extract<keyof typeof words, `patient.import.reject.${string}`>;
 function reasonText(code: string, { unit = '', choices = [] }: RejectFacts): string {
   const key = `patient.import.reject.${code}`;
   if (!Object.hasOwn(words, key)) return code;
-  return t(key as RejectKey, { unit: unitName(unit), choices: choices.map(unitName).join(', ') });
+  return t(key as RejectKey, { unit: unitName(unit), choices: listText(choices.map(unitName)) });
 }
 
 interface LeftOutRow {
@@ -29,7 +30,7 @@ export function LeftOutTable({ rows }: { rows: readonly LeftOutRow[] }) {
       <Reasons rows={rows.filter((row) => !isUnread(row))} />
       {unread.length === 0 ? null : (
         <p>
-          {t('patient.import.unread')} <Data>{unread.join(', ')}</Data>
+          {t('patient.import.unread')} <Data>{listText(unread)}</Data>
         </p>
       )}
     </div>

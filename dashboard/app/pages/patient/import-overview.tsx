@@ -3,6 +3,7 @@ import { unitName } from '#node/records';
 import type { ImportOverview } from '#node/records';
 import { numberText } from '../../words/dates.ts';
 import type { WordKey } from '../../words/loaders.ts';
+import { listText, manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 
 /** Types of FHIR as people call them; a rare one keeps its own name. */
@@ -54,7 +55,7 @@ function failureText({ code, line }: NonNullable<ImportOverview['failure']>): st
 export function FileOverview({ overview, isAsking }: { overview: ImportOverview; isAsking: boolean }) {
   const { records, people, failure } = overview;
   const others = people.filter(({ isOther }) => isOther === true);
-  const namesOf = (some: People): string => some.map((one) => nameIn(people, one)).join(t('design.comma'));
+  const namesOf = (some: People): string => listText(some.map((one) => nameIn(people, one)));
   const title =
     records > 0 ? 'patient.import.found' : isAsking ? 'patient.import.open' : 'patient.import.nothing';
   return (
@@ -98,7 +99,7 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
         {
           id: 'unit',
           label: t('patient.import.unit'),
-          cell: ({ unit }) => <Data>{unitName(unit ?? '')}</Data>,
+          cell: ({ unit }) => <Data>{manner().unit(unitName(unit ?? ''))}</Data>,
         },
         {
           id: 'time',

@@ -3,6 +3,7 @@ import { Button, CheckboxesField, RadiosField, SelectField, TextField } from '..
 import type { Problem } from '../../design/index.ts';
 import { COLUMN_MEANINGS, DAYS_SINCE, takenAmong, unitName, zoneOf } from '#node/records';
 import type { DateOrder, DaysSince, ImportAnswers, ImportOverview } from '#node/records';
+import { listText, manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { nameIn } from './import-overview.tsx';
 
@@ -48,9 +49,13 @@ function openIn(overview: ImportOverview, answers: ImportAnswers): Open {
           ? []
           : people.map((one) => ({
               value: one.id,
-              label: [nameIn(people, one), one.born, one.isOther === true && t('patient.import.not-you')]
-                .filter(Boolean)
-                .join(t('design.comma')),
+              label: listText(
+                [
+                  nameIn(people, one),
+                  one.born ?? '',
+                  one.isOther === true ? t('patient.import.not-you') : '',
+                ].filter(Boolean),
+              ),
             })),
   };
 }
@@ -200,7 +205,7 @@ function ColumnQuestions({ open, said, onSay }: { open: Open; said: Said; onSay:
           label={t('patient.import.ask.unit', { column })}
           value={said.units[column]}
           onChange={(unit) => onSay({ ...said, units: { ...said.units, [column]: unit } })}
-          choices={choices.map((value) => ({ value, label: unitName(value) }))}
+          choices={choices.map((value) => ({ value, label: manner().unit(unitName(value)) }))}
         />
       ))}
       {open.columns.map((column, i) => (

@@ -1,5 +1,6 @@
 import type { Problem } from '../../design/index.ts';
 import { signName } from '../../words/clinical/names.ts';
+import { manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { typedNumber } from '../parts/typed-values.ts';
 
@@ -31,7 +32,7 @@ export function checkReading(form: ReadingForm, nowMs: number): Problem[] {
   const { low, high, unit } = measure;
   const wrong = (field: string, text: string, code: string): Problem[] => {
     const value = typedNumber(text);
-    const facts = { sign: signName(code), low, high, unit };
+    const facts = { sign: signName(code), low, high, unit: manner().unit(unit) };
     if (Number.isNaN(value)) return [{ field, text: t('patient.reading.wrong.value', facts) }];
     return value < low || value > high ? [{ field, text: t('patient.reading.wrong.range', facts) }] : [];
   };

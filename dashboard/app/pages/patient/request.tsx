@@ -5,6 +5,7 @@ import type { Problem } from '../../design/index.ts';
 import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { listText, manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { KeptForm } from '../parts/kept-form.tsx';
 import { Ready } from '../parts/ready.tsx';
@@ -51,7 +52,9 @@ function Facts({ request }: { request: RequestView }) {
             label: t('patient.request.from'),
             value: (
               <Data>
-                {[personText(fromName, from), speciality, home].filter((part) => part !== '').join(', ')}
+                {listText(
+                  [personText(fromName, from), manner().speciality(speciality), home].filter(Boolean),
+                )}
               </Data>
             ),
           },

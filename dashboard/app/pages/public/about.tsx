@@ -1,5 +1,6 @@
 import { CopyCode, Data, Heading, Link, Page as Frame, Summary } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 
@@ -27,7 +28,7 @@ export function Page() {
                   { label: t('public.about.institution'), value: <Data>{name}</Data> },
                   {
                     label: t('public.about.members'),
-                    value: <Data>{institutions.map((one) => one.name).join(', ')}</Data>,
+                    value: <Data>{listText(institutions.map((one) => one.name))}</Data>,
                   },
                   {
                     label: t('public.about.quorum'),

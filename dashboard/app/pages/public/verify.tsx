@@ -12,6 +12,7 @@ import {
 import type { SummaryRow } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 
 type Proven = OutputOf<'account.verify-proof'>;
@@ -64,7 +65,7 @@ function rowsOf(proven: Proven): SummaryRow[] {
         { label: t('public.verify.delegate'), value: code(proven.delegate) },
         { label: t('public.verify.patient'), value: code(proven.patient) },
         { label: t('public.verify.records'), value: proven.records.length },
-        { label: t('public.verify.nodes'), value: <Data>{proven.nodes.join(', ')}</Data> },
+        { label: t('public.verify.nodes'), value: <Data>{listText(proven.nodes)}</Data> },
         { label: t('public.verify.access'), value: code(proven.access) },
       ];
     case 'audit':
@@ -83,7 +84,7 @@ function rowsOf(proven: Proven): SummaryRow[] {
     case 'two-certificates':
       return [
         block,
-        { label: t('public.verify.nodes'), value: <Data>{proven.nodes.join(', ')}</Data> },
+        { label: t('public.verify.nodes'), value: <Data>{listText(proven.nodes)}</Data> },
         { label: t('public.verify.blocks'), value: code(proven.blocks.join(' ')) },
       ];
   }

@@ -4,6 +4,7 @@ import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { NodeView } from '../../worker/record/document.ts';
 import { numberText } from '../../words/dates.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { placeOf } from './place.ts';
 import { RecordReady } from './record-ready.tsx';
@@ -55,7 +56,7 @@ function Sealed({ view }: { view: NodeView }) {
             { label: t('record.node.block'), value: <Data>{view.anchoredHeight}</Data> },
             { label: t('record.node.hash'), value: code(view.blockHash) },
             { label: t('record.node.root'), value: code(view.stateRoot) },
-            { label: t('record.node.signers'), value: <Data>{view.signers.join(', ')}</Data> },
+            { label: t('record.node.signers'), value: <Data>{listText(view.signers)}</Data> },
           ]}
         />
         <ProofLine {...view.proof} />

@@ -2,6 +2,7 @@ import { Button, CommitLine, Data, DownloadButton, Notice, Time } from '../../de
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { Openings, SharedGrant } from '../../worker/doctor/shared.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { personText } from '../parts/names.ts';
 
@@ -20,7 +21,7 @@ export function ShareReceipts({ grant }: { grant: string }) {
     <>
       <div class="print-only">
         <p>
-          {t('doctor.granted.sheet')} <Data>{issuerText(share.value)}</Data>, <Data>{home}</Data> ·{' '}
+          {t('doctor.granted.sheet')} <Data>{listText([issuerText(share.value), home])}</Data> ·{' '}
           {t('doctor.granted.sheet.reader')} <Data>{personText(reader?.name ?? '', reader?.id ?? '')}</Data> ·{' '}
           {t('doctor.granted.sheet.printed')} <Time atMs={Date.now()} />. {t('doctor.granted.sheet.limit')}
         </p>
@@ -39,12 +40,12 @@ export function Receipts({ opened, text }: { opened: Openings; text: string }) {
       <p>{count === 0 ? t('doctor.opened.nothing') : text}</p>
       {refusals.length === 0 ? null : (
         <p>
-          {t('doctor.opened.refusals')} <Data>{refusals.join(', ')}</Data>
+          {t('doctor.opened.refusals')} <Data>{listText(refusals)}</Data>
         </p>
       )}
       {liars.length === 0 ? null : (
         <p>
-          {t('doctor.opened.liars')} <Data>{liars.join(', ')}</Data>
+          {t('doctor.opened.liars')} <Data>{listText(liars)}</Data>
         </p>
       )}
       {receipts.length === 0 ? null : (

@@ -4,6 +4,7 @@ import { Button, Data, Empty, ProofLine, TextField } from '../../design/index.ts
 import { query } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { Chart } from '../../worker/record/lines.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { CategoryField } from '../parts/category-field.tsx';
 import { Newest, useLongReading } from '../parts/newest.tsx';
@@ -119,7 +120,7 @@ function withoutCopies(chart: Chart): Chart {
 /** How many there are, and by which words they were found where these are not those that were typed. */
 function Found({ chart: { lines, coming, left, similar }, words }: { chart: Chart; words: string }) {
   const count = lines.filter(({ read }) => read?.type !== 'Binary').length + left;
-  const instead = similar?.words.join(t('design.comma')) ?? '';
+  const instead = listText(similar?.words ?? []);
   if (coming > 0) return null;
   return (
     <div role="status">

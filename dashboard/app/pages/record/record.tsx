@@ -166,7 +166,9 @@ function rowsOf(record: RecordView) {
       label: t('record.written'),
       value: (
         <>
-          {writerText(record)}, <Time atMs={anchoredMs} />
+          <bdi>{writerText(record)}</bdi>
+          {t('design.comma')}
+          <Time atMs={anchoredMs} />
         </>
       ),
     },

@@ -1,6 +1,7 @@
 import { at, numberOf, objectsOf, textOf } from '#node/records';
 import type { JsonObject } from '#node/records';
 import { rangeText } from '../parts/range-text.ts';
+import { listText, manner } from '../../words/manner.ts';
 
 /** The range that the laboratory wrote beside its result, as text; empty when there is none, or several. */
 export function usualRangeOf(resource: string | null): string {
@@ -12,5 +13,5 @@ export function usualRangeOf(resource: string | null): string {
   const [low, high] = [numberOf(at(range, 'low', 'value')), numberOf(at(range, 'high', 'value'))];
   if (low === undefined && high === undefined) return textOf(range['text']) ?? '';
   const unit = textOf(at(range, low === undefined ? 'high' : 'low', 'unit')) ?? '';
-  return `${rangeText([low ?? -Infinity, high ?? Infinity])} ${unit}`.trim();
+  return listText([rangeText([low ?? -Infinity, high ?? Infinity]), manner().unit(unit)], ' ').trim();
 }

@@ -5,6 +5,7 @@ import type { VitalView } from '../../worker/record/reading.ts';
 import { hasUsual, signName } from '../../words/clinical/names.ts';
 import { agoText, minuteText } from '../../words/dates.ts';
 import { said } from '../../words/reading/said.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { SparkLine } from './spark-line.tsx';
 
@@ -46,9 +47,7 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
         <Data>{said(value)}</Data>
       </span>
       {flags.length === 0 ? null : (
-        <span class="is-outside small">
-          {flags.map((flag) => said({ word: flag })).join(t('design.comma'))}
-        </span>
+        <span class="is-outside small">{listText(flags.map((flag) => said({ word: flag })))}</span>
       )}
       <SparkLine timesMs={recent.timesMs} values={recent.values} usual={hasUsual(code) ? usual : undefined} />
       <span class="soft small">

@@ -10,6 +10,7 @@ import {
   TextField,
 } from '../../design/index.ts';
 import type { Step } from '../../design/index.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import { SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
@@ -160,7 +161,7 @@ const whoStep = (): Step<Ask> => ({
   },
   check: ({ cards }) => {
     const { patients, wrongLines } = cardsIn(cards);
-    const lines = wrongLines.slice(0, LINES_NAMED_MAX).join(t('design.comma'));
+    const lines = listText(wrongLines.slice(0, LINES_NAMED_MAX).map(String));
     return [
       ...problemIf(cards.trim() === '', 'cards', t('researcher.ask.cards.missing')),
       ...problemIf(lines !== '', 'cards', t('researcher.ask.cards.wrong', { lines })),

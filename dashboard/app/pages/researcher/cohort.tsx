@@ -3,6 +3,7 @@ import type { Column } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { signName } from '../../words/clinical/names.ts';
 import { numberText } from '../../words/dates.ts';
+import { manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { shortId } from '../parts/person-name.tsx';
 
@@ -52,7 +53,7 @@ const columns = (): Column<Row>[] => [
     sort: ({ code }) => code,
     cell: ({ code, unit }) => (
       <>
-        <Data>{signName(code)}</Data> {unit === '' ? null : <Data>{`(${unit})`}</Data>}
+        <Data>{signName(code)}</Data> {unit === '' ? null : <Data>{`(${manner().unit(unit)})`}</Data>}
       </>
     ),
   },

@@ -14,6 +14,7 @@ import type { SummaryRow } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { numberText } from '../../words/dates.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { Cohort } from './cohort.tsx';
 
@@ -122,7 +123,7 @@ function rowsOf(made: Exported): SummaryRow[] {
       value:
         made.leftOut.length === 0
           ? t('design.none')
-          : made.leftOut.map(({ type, count }) => `${type}: ${numberText(count)}`).join(', '),
+          : listText(made.leftOut.map(({ type, count }) => `${type}: ${numberText(count)}`)),
     },
     { label: t('researcher.made.refused'), value: number(made.refused + made.notFhir) },
     { label: t('researcher.made.accesses'), value: number(made.accesses) },
@@ -131,7 +132,7 @@ function rowsOf(made: Exported): SummaryRow[] {
       : [
           {
             label: t('researcher.made.without'),
-            value: <bdi translate={false}>{made.withoutNodes.join(', ')}</bdi>,
+            value: <bdi translate={false}>{listText(made.withoutNodes)}</bdi>,
           },
         ]),
   ];

@@ -3,6 +3,7 @@ import type { Column, Tone } from '../../design/index.ts';
 import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
+import { listText } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { categoryText, monthsText } from './condition.ts';
@@ -91,7 +92,7 @@ const columns = (): Column<Shared>[] => [
     id: 'what',
     label: t('researcher.shared.what'),
     cell: ({ categories, state }) =>
-      state === 'unreadable' ? t('researcher.shared.unreadable') : categories.map(categoryText).join(', '),
+      state === 'unreadable' ? t('researcher.shared.unreadable') : listText(categories.map(categoryText)),
   },
   { id: 'when', label: t('researcher.shared.when'), cell: ({ months }) => monthsText(months) },
   {

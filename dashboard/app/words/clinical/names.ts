@@ -1,4 +1,5 @@
 import { words } from './en.ts';
+import { listText } from '../manner.ts';
 import { t } from '../translate.ts';
 
 type Key = keyof typeof words;
@@ -13,7 +14,7 @@ export function categoryName(category: string): string {
 
 /** Several of them, with the comma of the language. */
 export const categoryNames = (categories: readonly string[]): string =>
-  categories.map(categoryName).join(t('design.comma'));
+  listText(categories.map(categoryName));
 
 /** Name of a measured sign by its LOINC code. */
 export function signName(code: string): string {

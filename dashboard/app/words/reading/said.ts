@@ -1,5 +1,6 @@
 import { phraseText } from '#node/records';
 import type { Phrase, Wording } from '#node/records';
+import { manner } from '../manner.ts';
 import { language, loaded } from '../translate.ts';
 import type { Words } from '../words.ts';
 
@@ -11,7 +12,7 @@ export function said(phrase: Phrase): string {
   const tag = language.value === 'ar' ? 'ar' : 'en';
   const wording = wordings.get(tag) ?? wordingOf(tag);
   wordings.set(tag, wording);
-  const text = phraseText(phrase, wording);
+  const text = phraseText(manner().phrase(phrase), wording);
   // Ours around the record's own: tests look for texts that no translator was ever given.
   return language.value === 'pseudo' && text !== '' ? `⟦${text}⟧` : text;
 }

@@ -1,0 +1,47 @@
+/** A speciality is typed by whoever applies. These are the usual English names, in small letters. */
+const NAMES = new Map(
+  Object.entries({
+    'anaesthesia|anaesthesiology|anesthesia|anesthesiology': 'التخدير',
+    biostatistics: 'الإحصاء الحيوي',
+    cardiology: 'أمراض القلب',
+    'data protection': 'حماية البيانات',
+    dentistry: 'طب الأسنان',
+    dermatology: 'الأمراض الجلدية',
+    'emergency medicine': 'طب الطوارئ',
+    endocrinology: 'الغدد الصماء',
+    epidemiology: 'علم الأوبئة',
+    'family medicine': 'طب الأسرة',
+    gastroenterology: 'أمراض الجهاز الهضمي',
+    'general practice': 'الطب العام',
+    'general surgery': 'الجراحة العامة',
+    geriatrics: 'طب المسنين',
+    'gynaecology|gynecology': 'أمراض النساء',
+    'haematology|hematology': 'أمراض الدم',
+    'infectious diseases': 'الأمراض المعدية',
+    'intensive care': 'العناية المركزة',
+    'internal medicine': 'الطب الباطني',
+    nephrology: 'أمراض الكلى',
+    neurology: 'طب الأعصاب',
+    neurosurgery: 'جراحة الأعصاب',
+    obstetrics: 'التوليد',
+    'obstetrics and gynaecology|obstetrics and gynecology': 'أمراض النساء والتوليد',
+    oncology: 'طب الأورام',
+    ophthalmology: 'طب العيون',
+    'orthopaedics|orthopedics': 'جراحة العظام',
+    otolaryngology: 'الأنف والأذن والحنجرة',
+    'paediatrics|pediatrics': 'طب الأطفال',
+    pathology: 'علم الأمراض',
+    pharmacology: 'علم الأدوية',
+    psychiatry: 'الطب النفسي',
+    'public health': 'الصحة العامة',
+    radiology: 'الأشعة',
+    'respiratory medicine|pulmonology': 'أمراض الجهاز التنفسي',
+    rheumatology: 'أمراض الروماتيزم',
+    surgery: 'الجراحة',
+    urology: 'المسالك البولية',
+  }).flatMap(([spellings, name]) => spellings.split('|').map((spelling) => [spelling, name])),
+);
+
+/** Undefined for whatever says more than the usual name: that stays as it was written. */
+export const arabicSpeciality = (written: string): string | undefined =>
+  NAMES.get(written.trim().toLowerCase());
