@@ -9,6 +9,8 @@ export type { BundleEntry } from './bundle.ts';
 export { CATEGORIES, categoryOf } from './category.ts';
 export type { Category } from './category.ts';
 export { clinicalMonthOf } from './clinical-month.ts';
+export { unitText } from './reading/value.ts';
+export { withYear } from './query-parts.ts';
 export { monthsBetween, PERIOD_ALL } from './months.ts';
 export { appointmentOf, appointmentResource, cancelledAppointment } from './fhir/appointment.ts';
 export type { AppointmentEntry } from './fhir/appointment.ts';

@@ -36,12 +36,24 @@ const FLAGS: Readonly<Record<string, string>> = {
   low: 'low منخفض منخفضة',
 };
 
+/** And for measures that records call otherwise, by LOINC. */
+const SIGNS: Readonly<Record<string, string>> = {
+  '85354-9': 'bp ضغط',
+  '8867-4': 'pulse hr نبض النبض',
+  '2708-6': 'spo2 sats',
+  '39156-5': 'bmi',
+  '4548-4': 'hba1c',
+};
+
 const meanings = (label: string, table: Readonly<Record<string, string>>) =>
   Object.entries(table).flatMap(([name, words]) =>
     wordsOf(words).map((word) => ({ word, keyword: `${label}:${name.toLowerCase()}` })),
   );
 
-const KINDS = Map.groupBy([...meanings('type', WORDS), ...meanings('flag', FLAGS)], ({ word }) => word);
+const KINDS = Map.groupBy(
+  [...meanings('type', WORDS), ...meanings('flag', FLAGS), ...meanings('loinc', SIGNS)],
+  ({ word }) => word,
+);
 
-/** Keywords of the kinds and flags that a word means; empty for most words. */
+/** Keywords of the kinds, flags and measures that a word means; empty for most words. */
 export const kindsMeant = (word: string): string[] => (KINDS.get(word) ?? []).map(({ keyword }) => keyword);

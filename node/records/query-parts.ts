@@ -15,20 +15,38 @@ const MONTHS = [
 
 /** As pages print it, or as it is said: `12-Dec-2026`, `December 2026`. */
 const NAMED = /(?<!\S)(?:(\d\d?)\.?[ -])?(\p{L}+)[ -](\d{4})(?!\S)/gu;
-/** With slashes nobody knows which is the month. */
 const DOTTED = /(?<!\S)(\d\d?)\.(\d\d?)\.(\d{4})(?!\S)/g;
+/** With slashes only a number above 12 says which is the day. */
+const SLASHED = /(?<!\S)(\d\d?)\/(\d\d?)\/(\d{4})(?!\S)/g;
+const WITHOUT_YEAR = /^(\d\d?)\.?[ -](\p{L}+)$/u;
 const DATE = /^\d{4}-(?:0[1-9]|1[0-2])(?:-(?:0[1-9]|[12]\d|3[01]))?$/;
 const YEAR = /^(?:19|20)\d\d$/;
 
 const dateOf = (year: string, ...rest: (string | undefined)[]): string =>
   [year, ...rest.flatMap((part) => part?.padStart(2, '0') ?? [])].join('-');
 
+/** From 1; 0 for another word. */
+const monthOf = (name: string): number => MONTHS.findIndex((names) => names.includes(name.toLowerCase())) + 1;
+
+/** A day that was typed alone and without its year is the last such day. */
+export function withYear(query: string, today: Date): string {
+  const [, day, name = ''] = WITHOUT_YEAR.exec(query) ?? [];
+  const month = monthOf(name);
+  if (month === 0) return query;
+  const isAhead = new Date(today.getFullYear(), month - 1, Number(day)) > today;
+  return `${query} ${today.getFullYear() - (isAhead ? 1 : 0)}`;
+}
+
 /** What a person typed, cut at white space; a date is one part, as FHIR writes it. */
 export const partsOf = (query: string): string[] =>
   query
     .replaceAll(DOTTED, (_, day: string, month: string, year: string) => dateOf(year, month, day))
+    .replaceAll(SLASHED, (whole, one: string, other: string, year: string) => {
+      const [month, day] = Number(one) > 12 ? [other, one] : [one, other];
+      return Number(day) > 12 || Number(day) === Number(month) ? dateOf(year, month, day) : whole;
+    })
     .replaceAll(NAMED, (whole, day: string | undefined, name: string, year: string) => {
-      const month = MONTHS.findIndex((names) => names.includes(name.toLowerCase())) + 1;
+      const month = monthOf(name);
       return month === 0 ? whole : dateOf(year, String(month), day);
     })
     .trim()

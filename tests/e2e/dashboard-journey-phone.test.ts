@@ -115,9 +115,10 @@ describe('a lost phone', () => {
   it('somebody who claims to be her is stopped from her own window', async () => {
     first = await time.window('north');
     await enter(first, await time.administrator('north', 0), 'administrator');
-    await startAt(first, await askForNewKeys());
+    // She is signed in before it begins.
     const page = await time.window('north');
     await enter(page, 'maria', 'patient', NEW_PASSPHRASE);
+    await startAt(first, await askForNewKeys());
     await page.getByText(say('account.taken.title')).waitFor();
     expect(await objections(page)).toEqual([]);
     await press(page, say('account.taken.stop'));

@@ -226,6 +226,9 @@ it(
     expect(TEXT).toContain('**Approve**');
     await office.getByLabel(say('administrator.decide.approve'), { exact: true }).check();
     await press(office, say('administrator.decide.submit'));
+    // No other institution's administrator has signed in yet.
+    await office.getByRole('link', { name: say('administrator.decide.unasked') }).waitFor();
+    await press(office, say('administrator.decide.submit'));
     await office.getByText(say('design.commit.agreed')).waitFor();
     await enterOnceApproved(patient, 'patient');
     await browser.close();

@@ -100,7 +100,14 @@ export async function approve(page: Page, id: string): Promise<void> {
   await arrive(page, `/administrator/approvals/${id}`);
   await tick(page.getByLabel(say('administrator.decide.approve'), { exact: true }));
   await press(page, say('administrator.decide.submit'));
-  await page.getByText(say('design.commit.agreed')).waitFor();
+  const [agreed, unasked] = [
+    page.getByText(say('design.commit.agreed')),
+    page.getByRole('link', { name: say('administrator.decide.unasked') }),
+  ];
+  await agreed.or(unasked).waitFor();
+  // As long as no administrator of another institution has signed in.
+  if (await unasked.isVisible()) await press(page, say('administrator.decide.submit'));
+  await agreed.waitFor();
 }
 
 /** The page of who applied hears of the block by itself. */

@@ -20,8 +20,6 @@ function administratorAtWork(): void {
       await follow('KELLER, Pia');
       await press(say('administrator.decide.submit'));
       await hear(say('administrator.decide.choice.missing'));
-      await press(say('administrator.move.look'));
-      await page.getByText(say('administrator.move.clear')).waitFor();
       await choose(say('administrator.decide.approve'));
       await press(say('administrator.decide.submit'));
       await hear(say('design.commit.agreed'));
@@ -32,6 +30,10 @@ function administratorAtWork(): void {
       expect(text).toContain('KELLER, Pia');
       expect(text).toContain(id('pia-keller'));
       expect(text).not.toContain(world.account('pia-keller').passphrase);
+      // Although nobody pressed "Look for other registrations".
+      await arrive(page, `/administrator/people/${id('pia-keller')}`);
+      await page.getByRole('heading', { name: say('administrator.history.title') }).waitFor();
+      expect(await page.getByText(say('administrator.person.unfindable')).count()).toBe(0);
     });
 
     it('can not approve a doctor alone: the voice of the first is one of two, and the second completes it', async () => {

@@ -1,5 +1,4 @@
 import type { ComponentChildren } from 'preact';
-import { saveFile } from './save-file.ts';
 
 export type ButtonKind = 'primary' | 'secondary' | 'danger' | 'quiet';
 
@@ -57,25 +56,5 @@ export function Link({
     <a href={to} class={kind === undefined ? undefined : `button is-${kind}`} aria-label={label}>
       {children}
     </a>
-  );
-}
-
-/** Hands bytes to the person as a file; they are never stored by the page. */
-export function DownloadButton(props: {
-  children: ComponentChildren;
-  kind?: ButtonKind;
-  /** Made when asked for. */
-  file: () => Promise<{ name: string; mediaType: string; bytes: Uint8Array | Blob } | undefined>;
-  isBusy?: boolean;
-}) {
-  const save = async (): Promise<void> => {
-    const file = await props.file();
-    if (file === undefined) return;
-    saveFile(file);
-  };
-  return (
-    <Button kind={props.kind ?? 'secondary'} isBusy={props.isBusy ?? false} onClick={() => void save()}>
-      {props.children}
-    </Button>
   );
 }

@@ -1,8 +1,9 @@
 /** The parts that every page is made of. Words come in as text from `t`; nothing here knows a role. */
-export { Button, DownloadButton, Link } from './button.tsx';
+export { Button, Link } from './button.tsx';
 export type { ButtonKind } from './button.tsx';
 export { CopyCode } from './copy-code.tsx';
 export { Dialog } from './dialog.tsx';
+export { DownloadButton } from './download-button.tsx';
 export { DraftNote } from './draft-note.tsx';
 export { ErrorSummary, Form, problemIf } from './error-summary.tsx';
 export type { Problem } from './error-summary.tsx';

@@ -5,7 +5,7 @@ import { useCall } from '../state/use-call.ts';
 import { language, loadWords, t } from '../words/translate.ts';
 
 /** Somebody is getting this account for new keys: whoever is signed in with the old ones is told, and can stop it. */
-export function RecoveryWarning() {
+export function RecoveryWarning({ person }: { person: string }) {
   const state = useCall('account.recovery-now', undefined);
   const stop = useAction('account.stop-recovery');
   const [height, setHeight] = useState<number>();
@@ -26,7 +26,7 @@ export function RecoveryWarning() {
   }
   if (state.kind !== 'ready' || state.value === null || !hasWords) return null;
   const run = async (): Promise<void> => {
-    const done = await stop.run(undefined);
+    const done = await stop.run({ person });
     if (done !== undefined) setHeight(done.height);
   };
   return (

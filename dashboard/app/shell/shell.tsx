@@ -81,7 +81,9 @@ export function Shell() {
         <div class={menuRole === undefined ? 'frame' : 'frame has-menu'}>
           {menuRole === undefined ? null : <Navigation role={menuRole} isActive={isActive} />}
           <main id="content" tabIndex={-1}>
-            {menuRole !== undefined && isActive ? <RecoveryWarning key={person} /> : null}
+            {menuRole !== undefined && isActive ? (
+              <RecoveryWarning key={person} person={now.person.id} />
+            ) : null}
             {menuRole === 'doctor' && isActive ? <PendingLines key={person} /> : null}
             <Away />
             {/* What a closed account had on its page goes with it; a lock alone leaves the work where it was. */}

@@ -17,10 +17,10 @@ export type CallState<T> =
 type Settled<T> = { kind: 'ready'; value: T; isPart?: true } | { kind: 'failed'; error: CallError };
 
 /** What is asked again when something new waits. */
-const NEWS = /home|requests|doctors|queue|emergenc|contact|shared$/;
+const NEWS = /home|requests|doctors|queue|emergenc|contact|shared$|\.patients|\.guardians/;
 
 /** What is asked again when something was written. */
-const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests/;
+const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|recovery-now/;
 
 /** What a call fails with while the window is locked, or when its session has just ended. */
 const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthorized']);

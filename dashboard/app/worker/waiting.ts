@@ -2,6 +2,7 @@ import { toHex } from '#crypto';
 import { homeOf } from './administrator/people.ts';
 import type { WorkerContext } from './context.ts';
 import { EMERGENCIES_LOOKED_AT, emergenciesFor } from './emergencies.ts';
+import { beingRecovered } from './recovering.ts';
 import { openRequests } from './request.ts';
 
 /** How much waits for who is no patient, by the page where it is. */
@@ -20,16 +21,25 @@ export async function countForProfessional(context: WorkerContext): Promise<Reco
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
   const { signedIn, signal } = context;
-  const [requests, unread, shares] = await Promise.all([
+  const [requests, unread, shares, recovered] = await Promise.all([
     openRequests(signedIn().client, { signal }),
     import('./contact/unread.ts').then(({ unreadMessages }) => unreadMessages(context)),
     underShares(context),
+    recoveredInCare(context),
   ]);
   return {
     ...shares,
+    '/doctor/patients': recovered,
     '/doctor/messages': unread,
     '/doctor/requests': requests,
   };
+}
+
+/** Patients of hers whose account is getting new keys. */
+async function recoveredInCare(context: WorkerContext): Promise<number> {
+  const hers = await (await import('./doctor/ward.ts')).assignmentsOf(context);
+  const patients = hers.flatMap(({ status, patient }) => (status === 'active' ? [patient] : []));
+  return (await beingRecovered(context.signedIn().client, patients, { signal: context.signal })).size;
 }
 
 /** Shares that are new to her, and what was written under those that she has or gave. */

@@ -5,13 +5,17 @@ import { readNewest } from '../proven/newest.ts';
 import type { Newest, NewestOptions } from '../proven/newest.ts';
 import type { Connection } from '../wire/connection.ts';
 
+const LISTS = { received: 'requests-to', sent: 'requests-from', about: 'requests-of' } as const;
+/** `about`: to see something of this patient, whoever was asked. */
+export type RequestWay = keyof typeof LISTS;
+
 /** See `Sharing.newestRequests`. */
 export async function newestRequests(
   connection: Connection,
-  way: 'received' | 'sent',
+  way: RequestWay,
   options: NewestOptions,
 ): Promise<Newest<GrantRequest>> {
-  const list = way === 'received' ? 'requests-to' : 'requests-from';
+  const list = LISTS[way];
   const { entries: ids, older } = await readNewest(
     connection,
     [{ list, owner: connection.keys.id }],

@@ -16,6 +16,7 @@ import type { CoveringLetter } from './covering-letter.ts';
 import type { SharedOpening } from './shared-opening.ts';
 import type { Submitted } from '../wire/submission.ts';
 import { newestRequests } from './requests.ts';
+import type { RequestWay } from './requests.ts';
 
 export interface GrantInit extends Selection {
   readonly delegate: Uint8Array;
@@ -90,7 +91,7 @@ export class Sharing {
   }
 
   /** The newest requests that this person got or sent, answered ones too. */
-  async newestRequests(way: 'received' | 'sent', options: NewestOptions = {}): Promise<Newest<GrantRequest>> {
+  async newestRequests(way: RequestWay, options: NewestOptions = {}): Promise<Newest<GrantRequest>> {
     return await newestRequests(this.#connection, way, options);
   }
 

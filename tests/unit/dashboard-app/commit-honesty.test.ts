@@ -168,7 +168,7 @@ describe('a form that writes', () => {
     }
     if (kind === 'page') {
       expect(text).toContain("navigate('/account/application'");
-      expect(source(rest)).toContain("t('design.commit.agreed'");
+      expect(source(rest)).toContain("t('account.application.received'");
       return;
     }
     if (kind === 'node' || kind === 'here') {

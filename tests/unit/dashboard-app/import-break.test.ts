@@ -105,6 +105,14 @@ it('the table that the page gives as an example is read whole', async () => {
   expect(overview).toMatchObject({ records: 5, leftOut: [] });
 });
 
+it('a column of notes is named, and not counted as readings that were lost', async () => {
+  const context = contextOf((await openClinic()).maria);
+  const file = new File(['Date,Pulse,Notes\n2026-03-14 07:30,68,dizzy\n2026-03-15 07:30,x,\n'], 'mine.csv');
+  const report = await patientCalls['patient.import'](context, { file, answers: { zone: 'UTC' } });
+  expect(report).toMatchObject({ taken: 1, rejected: 1 });
+  expect(report.rejects.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);
+});
+
 it('a file of somebody else leaves her name and allergy to her doctor, and is taken back after the page was left', async () => {
   const { maria: client, alice } = await openClinic();
   const context = contextOf(client);

@@ -44,6 +44,23 @@ beforeEach(async () => {
 const viewOf = () => patientCalls['patient.institution'](her, undefined);
 const ask = () => patientCalls['patient.move'](her, { home: south2(), profile: PROFILE });
 
+it('the office is told of a patient who was approved without the tags of her identity', async () => {
+  const unfindable = async (id: string) =>
+    (await administratorCalls['administrator.person'](north, { id })).isUnfindable;
+  expect(await unfindable(toHex(pia.keys.id))).toBe(true);
+  const ole = network.client(network.person('ole'));
+  await ole.people.register({ role: 'patient', home: network.nodes[0]!.id, profile: PROFILE });
+  const id = toHex(ole.keys.id);
+  const { identifiers } = await administratorCalls['administrator.look-for'](north, { id, ...PROFILE });
+  await administratorCalls['administrator.decide'](north, {
+    id,
+    decision: 'approve',
+    reason: '',
+    identifiers,
+  });
+  expect(await unfindable(id)).toBe(false);
+});
+
 describe("a patient's move on the pages", () => {
   it('begins where she is, with what she said there, and goes to members that are not her home', async () => {
     const view = await viewOf();

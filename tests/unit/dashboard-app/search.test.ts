@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { ENGLISH, phraseText } from '#node/records';
+import { ENGLISH, phraseText, searchTermsOf, withYear } from '#node/records';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import { admit, openClinic } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
@@ -49,11 +49,30 @@ describe('a search for a word', () => {
       low: ['Sodium', undefined],
       '2026-11-12': ['Creatinine', undefined],
       'ser 13 November 2026': ['Potassium', 'serum'],
+      '13/11/2026': ['Potassium', undefined],
+      '11/13/2026': ['Potassium', undefined],
       '2019': ['Sodium', undefined],
       'sodium serum': ['', undefined],
       warfarin: ['', ''],
     };
     for (const [typed, lines] of Object.entries(expected)) expect(await found(typed), typed).toEqual(lines);
+    // The 12th of November, or the 11th of December.
+    await expect(found('12/11/2026')).rejects.toMatchObject({ facts: { what: 'no keyword' } });
+  });
+
+  it('takes a day without its year for the last such day, and knows what people call a measure', () => {
+    const typed = ['20 Dec', '26-Dec', '27 december', '2 tablets', 'may'];
+    expect(typed.map((query) => withYear(query, new Date(2026, 11, 26, 9)))).toEqual([
+      '20 Dec 2026',
+      '26-Dec 2026',
+      '27 december 2025',
+      '2 tablets',
+      'may',
+    ]);
+    expect(searchTermsOf('BP pulse')).toEqual([
+      ['bp', 'loinc:85354-9'],
+      ['pulse', 'loinc:8867-4'],
+    ]);
   });
 
   it('says when the institution was asked, which sees what matches', async () => {

@@ -34,10 +34,7 @@ export function Page() {
               { label: t('account.state'), value: <StateTag state={state} /> },
               { label: t('account.role'), value: t(`shell.role.${role}`) },
               { label: t('account.application.home'), value: <Data>{home}</Data> },
-              {
-                label: t('account.application.registered'),
-                value: t('design.commit.agreed'),
-              },
+              { label: t('account.application.registered'), value: t('account.application.received') },
               {
                 label: t('account.application.approvals'),
                 value: t('account.application.of', { approvals, needed: approvalsNeeded }),
@@ -54,7 +51,7 @@ export function Page() {
         </Button>
       ) : application.kind !== 'ready' ? null : (
         <Notice title={t('account.application.next')}>
-          <p>{t('account.application.next.text')}</p>
+          <p>{t('account.application.next.text', { home: application.value.home })}</p>
           <p>
             {t('account.application.code')} <Link to="/account/recovery">{t('account.recovery.show')}</Link>
           </p>

@@ -1,4 +1,4 @@
-import { CopyCode, Data, Link, Page as Frame, Panel, QrCode, Summary, Tag } from '../../design/index.ts';
+import { CopyCode, Data, Link, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { LanguageChoice } from '../../shell/language-choice.tsx';
 import { t } from '../../words/translate.ts';
@@ -50,7 +50,7 @@ export function Page() {
       {person.role === 'patient' ? (
         <Panel title={t('account.card')}>
           <p>{t('account.card.text')}</p>
-          <QrCode text={`${location.origin}/doctor/requests/new?patient=${person.id}`} />
+          <Link to="/patient/card">{t('account.card.show')}</Link>
         </Panel>
       ) : null}
       <Panel title={t('account.ways')}>

@@ -22,7 +22,8 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
-import { OtherRegistrations } from './other-registrations.tsx';
+import { OtherRegistrations, useLook } from './other-registrations.tsx';
+import type { Look } from './other-registrations.tsx';
 import { nameIn, profileRows } from './profile-rows.tsx';
 
 type Detail = OutputOf<'administrator.person'>;
@@ -108,19 +109,30 @@ interface VoiceProps {
 
 /** A patient's application comes with the question whether she is registered already. */
 function Application(props: VoiceProps) {
-  const [identifiers, setIdentifiers] = useState<Uint8Array[]>();
   const { detail } = props;
+  const look = useLook(detail);
+  const isPatient = detail.role === 'patient' && detail.state === 'pending';
   return (
     <>
-      {detail.role === 'patient' && detail.state === 'pending' ? (
-        <OtherRegistrations detail={detail} before="approval" onKnown={setIdentifiers} />
-      ) : null}
-      <Voice {...props} identifiers={identifiers} />
+      {isPatient ? <OtherRegistrations look={look} /> : null}
+      <Voice {...props} look={isPatient ? look : undefined} />
     </>
   );
 }
 
-function Voice({ detail, identifiers, onDecided }: VoiceProps & { identifiers: Uint8Array[] | undefined }) {
+/**
+ * Only an approval can make a patient one who is found by name, so it asks first where nobody has. What comes of that has to
+ * be read before it is signed: another registration, or that nobody could be asked.
+ */
+async function beforeApproval(look: Look): Promise<{ identifiers?: Uint8Array[]; warning?: string }> {
+  if (look.hasFailed) return {};
+  const found = look.found ?? (await look.ask());
+  if (found === undefined) return { warning: t('administrator.decide.unasked') };
+  const isNews = found !== look.found && found.matches.length > 0;
+  return isNews ? { warning: t('administrator.decide.twice') } : { identifiers: found.identifiers };
+}
+
+function Voice({ detail, look, onDecided }: VoiceProps & { look: Look | undefined }) {
   const [choice, setChoice] = useState<Choice>();
   const [reason, setReason] = useState('');
   const [problems, setProblems] = useState<readonly Problem[]>([]);
@@ -128,7 +140,7 @@ function Voice({ detail, identifiers, onDecided }: VoiceProps & { identifiers: U
   if (detail.state !== 'pending') {
     return <Notice title={t('administrator.decide.over')}>{t('administrator.decide.over.text')}</Notice>;
   }
-  const submit = (): void => {
+  const submit = async (): Promise<void> => {
     const found: Problem[] = [
       ...problemIf(choice === undefined, 'choice', t('administrator.decide.choice.missing')),
       ...problemIf(
@@ -139,10 +151,11 @@ function Voice({ detail, identifiers, onDecided }: VoiceProps & { identifiers: U
     ];
     setProblems(found);
     if (found.length > 0 || choice === undefined) return;
-    const known = identifiers === undefined ? {} : { identifiers };
-    void act.run({ id: detail.id, decision: choice, reason, ...known }).then((done) => {
-      if (done !== undefined) onDecided({ ...done, choice });
-    });
+    const { warning, ...known } =
+      choice === 'approve' && look !== undefined ? await beforeApproval(look) : {};
+    if (warning !== undefined) return setProblems([{ field: 'choice', text: warning }]);
+    const done = await act.run({ id: detail.id, decision: choice, reason, ...known });
+    if (done !== undefined) onDecided({ ...done, choice });
   };
   const { approvals, needed, isDecidedByMe } = detail;
   return (
@@ -163,7 +176,11 @@ function Voice({ detail, identifiers, onDecided }: VoiceProps & { identifiers: U
         />
         <Failure error={act.error} />
         <div class="actions">
-          <Button type="submit" kind={choice === 'refuse' ? 'danger' : 'primary'} isBusy={act.isRunning}>
+          <Button
+            type="submit"
+            kind={choice === 'refuse' ? 'danger' : 'primary'}
+            isBusy={act.isRunning || look?.action.isRunning === true}
+          >
             {t('administrator.decide.submit')}
           </Button>
         </div>

@@ -17,7 +17,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
-import { OtherRegistrations } from './other-registrations.tsx';
+import { OtherRegistrations, useLook } from './other-registrations.tsx';
 import { profileRows } from './profile-rows.tsx';
 
 type Detail = OutputOf<'administrator.move'>;
@@ -76,8 +76,10 @@ function Wish({ id, onReceived }: { id: string; onReceived: (height: number) => 
 /** Whether somebody else with her identity is there, and the signature as soon as it counts. */
 function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height: number) => void }) {
   const act = useAction('administrator.receive');
+  const look = useLook(detail);
+  const [isBlind, setBlind] = useState(false);
   /** What the institutions said; none when they could not be asked and the administrator goes on without. */
-  const [identifiers, setIdentifiers] = useState<Uint8Array[]>();
+  const identifiers = look.found?.identifiers ?? (isBlind && look.hasFailed ? [] : undefined);
   const { id, isStopped, isDue, receiveFromMs } = detail;
   if (isStopped) {
     return (
@@ -93,7 +95,7 @@ function Signature({ detail, onReceived }: { detail: Detail; onReceived: (height
   };
   return (
     <>
-      <OtherRegistrations detail={detail} before="move" onKnown={setIdentifiers} />
+      <OtherRegistrations look={look} onBlind={() => setBlind(true)} />
       <Panel title={t('administrator.move.does')}>
         <p>{t('administrator.move.does.text')}</p>
         <p class="soft">{t('administrator.move.refuse')}</p>

@@ -15,71 +15,72 @@ type Found = OutputOf<'administrator.look-for'>;
 
 const LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
 
-/**
- * Asks all institutions, blinded, whether the identity of a document is registered under another number. `onKnown` gets
- * the tags of the identity: none of them when nobody could be asked, and the administrator receives a patient without.
- * An approval is possible before anybody was asked, so for one nothing has to be chosen.
- */
-export function OtherRegistrations({
-  detail: { id, profile },
-  before,
-  onKnown,
-}: {
-  detail: Detail;
-  before: 'approval' | 'move';
-  onKnown: (identifiers: Uint8Array[] | undefined) => void;
-}) {
-  const look = useAction('administrator.look-for');
+/** What is known so far of whether somebody is registered under another number. */
+export interface Look {
+  readonly said: Identity;
+  readonly found: Found | undefined;
+  readonly action: ReturnType<typeof useAction<'administrator.look-for'>>;
+  /** Nobody could be asked about what is said now. */
+  readonly hasFailed: boolean;
+  readonly problems: readonly Problem[];
+  readonly change: (said: Identity) => void;
+  readonly ask: () => Promise<Found | undefined>;
+}
+
+/** Asks all institutions, blinded, about the identity of a document. Its tags come with the answer: by them she is found later. */
+export function useLook({ id, profile }: Detail): Look {
+  const action = useAction('administrator.look-for');
   const [said, setSaid] = useState<Identity>({
     family: profile?.family ?? '',
     given: profile?.given ?? '',
     birthDate: profile?.birthDate ?? '',
   });
-  const [found, setFound] = useState<Found>();
+  const [answer, setAnswer] = useState<Found | 'failed'>();
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const change = (next: Identity): void => {
     setSaid(next);
-    setFound(undefined);
-    onKnown(undefined);
+    setAnswer(undefined);
   };
-  const ask = async (): Promise<void> => {
-    const next = await look.run({ id, ...said });
-    setFound(next);
-    onKnown(next?.identifiers);
-  };
-  const submit = (): void => {
+  const ask = async (): Promise<Found | undefined> => {
     const missing = missingIn(said, t('administrator.move.missing'));
     setProblems(missing);
-    if (missing.length === 0) void ask();
+    const next = missing.length === 0 ? await action.run({ id, ...said }) : undefined;
+    setAnswer(next ?? 'failed');
+    return next;
   };
+  const hasFailed = answer === 'failed';
+  return { said, found: hasFailed ? undefined : answer, action, hasFailed, problems, change, ask };
+}
+
+/** `onBlind`: for a move, which goes on without an answer only when the administrator says so. */
+export function OtherRegistrations({ look, onBlind }: { look: Look; onBlind?: () => void }) {
+  const { said, found, action, problems, change } = look;
   return (
     <Panel title={t('administrator.move.document')}>
       <div class="stack">
         <p class="soft">{t('administrator.move.document.text')}</p>
-        <Form onSubmit={submit} problems={problems}>
+        <Form onSubmit={look.ask} problems={problems}>
           <IdentityFields
             labelOf={(field) => t(`administrator.profile.${LABELS[field]}`)}
             said={said}
             onChange={change}
             problems={problems}
           />
-          {look.isRunning ? <Progress step={look.step} label={t('administrator.move.looking')} /> : null}
+          {action.isRunning ? <Progress step={action.step} label={t('administrator.move.looking')} /> : null}
           <div class="actions">
-            <Button type="submit" kind="secondary" isBusy={look.isRunning}>
+            <Button type="submit" kind="secondary" isBusy={action.isRunning}>
               {t('administrator.move.look')}
             </Button>
           </div>
         </Form>
-        {found === undefined ? null : <Answer found={found} before={before} />}
-        {look.error === undefined ? null : (
-          <Blind error={look.error} before={before} onChosen={() => onKnown([])} />
-        )}
+        {found === undefined ? null : <Answer found={found} isMove={onBlind !== undefined} />}
+        {action.error === undefined ? null : <Blind error={action.error} onChosen={onBlind} />}
       </div>
     </Panel>
   );
 }
 
-function Answer({ found: { matches, unchecked }, before }: { found: Found; before: 'approval' | 'move' }) {
+function Answer({ found: { matches, unchecked }, isMove }: { found: Found; isMove: boolean }) {
   return (
     <div role="status">
       {matches.length === 0 ? (
@@ -95,7 +96,7 @@ function Answer({ found: { matches, unchecked }, before }: { found: Found; befor
               </li>
             ))}
           </ul>
-          <p>{t(before === 'move' ? 'administrator.move.matches.text' : 'administrator.decide.matches')}</p>
+          <p>{t(isMove ? 'administrator.move.matches.text' : 'administrator.decide.matches')}</p>
         </Notice>
       )}
       {unchecked.length === 0 ? null : (
@@ -106,11 +107,11 @@ function Answer({ found: { matches, unchecked }, before }: { found: Found; befor
 }
 
 /** Nobody could be asked: going on without is the administrator's own decision. */
-function Blind(props: { error: CallError; before: 'approval' | 'move'; onChosen: () => void }) {
+function Blind(props: { error: CallError; onChosen: (() => void) | undefined }) {
   return (
     <>
       <Failure error={props.error} />
-      {props.before === 'approval' ? (
+      {props.onChosen === undefined ? (
         <p>{t('administrator.decide.blind')}</p>
       ) : (
         <>

@@ -34,6 +34,11 @@ export function Page({ parameters }: PageProps) {
         {(detail) => (
           <>
             <Summary rows={profileRows(detail)} />
+            {detail.isUnfindable ? (
+              <Notice tone="wait" title={t('administrator.person.unfindable')}>
+                <p>{t('administrator.person.unfindable.text')}</p>
+              </Notice>
+            ) : null}
             {detail.isOurs ? <Standing detail={detail} onDone={decided} /> : null}
             <Care detail={detail} onDone={decided} />
             <Panel title={t('administrator.history.title')}>

@@ -16,6 +16,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { PatientLine } from '../../worker/doctor/patients.ts';
 import type { Recipient } from '../../worker/record/recipients.ts';
 import { t } from '../../words/translate.ts';
+import { Asked } from '../parts/asked.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { defaultShare, sharedWith } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
@@ -90,6 +91,7 @@ function Wizard({
           </strong>
         </p>
       )}
+      {request === undefined ? null : <Asked id={request} />}
       <Steps
         steps={known ? steps : [patientStep(patients), ...steps]}
         initial={initial}

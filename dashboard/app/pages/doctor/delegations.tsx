@@ -97,9 +97,11 @@ function Line(props: {
           {t('doctor.requests.about')} <Data>{personText(one.patientName, one.patient)}</Data>
         </span>
         <span>{one.purpose === '' ? t('design.unknown') : purposeName(one.purpose)}</span>
-        <span>
-          {t('doctor.granted.until')} <Time atMs={one.expiresAtMs} />
-        </span>
+        {one.state === 'revoked' ? null : (
+          <span>
+            {t('doctor.granted.until')} <Time atMs={one.expiresAtMs} />
+          </span>
+        )}
       </span>
       <p class="soft small">
         {one.categories.length === 0 ? t('sharing.what.unknown') : categoryNames(one.categories)}

@@ -50,10 +50,11 @@ function Waiting({ view }: { view: DoctorHome }) {
   const { requests, shared, emergencies } = view;
   const messages = waiting.value['/doctor/messages'] ?? 0;
   const answers = waiting.value['/doctor/delegations'] ?? 0;
+  const recovered = waiting.value['/doctor/patients'] ?? 0;
   const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
   return (
     <Panel title={t('doctor.home.waiting')}>
-      {messages + answers + requests + shared + emergencies + sealed === 0 ? (
+      {messages + answers + requests + shared + emergencies + sealed + recovered === 0 ? (
         <p class="soft">{t('doctor.home.waiting.none')}</p>
       ) : null}
       <ul class="numbered">
@@ -78,6 +79,11 @@ function Waiting({ view }: { view: DoctorHome }) {
           </li>
         )}
         {/* Counted when the page stands: nothing moves away under a finger. */}
+        {recovered === 0 ? null : (
+          <li>
+            <Link to="/doctor/patients">{t('doctor.home.recovered', { count: recovered })}</Link>
+          </li>
+        )}
         {messages === 0 ? null : (
           <li>
             <Link to="/doctor/messages">{t('clinical.unread', { count: messages })}</Link>

@@ -20,12 +20,17 @@ import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { patientText } from '../parts/names.ts';
 import { Outcome } from '../parts/outcome.tsx';
+import { TheirRecovery } from '../parts/their-recovery.tsx';
 
 /** Everybody this doctor is or was in charge of. */
 export function Page() {
   const patients = useCall('doctor.patients', undefined);
   const [height, setHeight] = useState<number>();
   const [name, setName] = useState('');
+  const onDone = (done: { height: number }): void => {
+    setHeight(done.height);
+    patients.reload();
+  };
   return (
     <Frame
       title={t('doctor.patients.title')}
@@ -47,16 +52,14 @@ export function Page() {
           ) : (
             <>
               {list
+                .filter(({ isBeingRecovered }) => isBeingRecovered)
+                .map(({ id, person }) => (
+                  <TheirRecovery key={id} person={id} name={patientText(person, id)} onDone={onDone} />
+                ))}
+              {list
                 .filter(({ isSealedOut, isGuardianSealedOut }) => isSealedOut || isGuardianSealedOut)
                 .map((line) => (
-                  <SealAgain
-                    key={line.id}
-                    line={line}
-                    onDone={(at) => {
-                      setHeight(at);
-                      patients.reload();
-                    }}
-                  />
+                  <SealAgain key={line.id} line={line} onDone={onDone} />
                 ))}
               <div class="filters" role="search">
                 <TextField
@@ -77,12 +80,12 @@ export function Page() {
 }
 
 /** A patient who lost her keys got new ones, or a guardian has none: whoever is in charge seals the record to them. */
-function SealAgain({ line, onDone }: { line: PatientLine; onDone: (height: number) => void }) {
+function SealAgain({ line, onDone }: { line: PatientLine; onDone: (done: { height: number }) => void }) {
   const seal = useAction('doctor.seal-again');
   const name = patientText(line.person, line.id);
   const run = async (): Promise<void> => {
     const done = await seal.run({ patient: line.id });
-    if (done !== undefined) onDone(done.height);
+    if (done !== undefined) onDone(done);
   };
   return (
     <Notice tone="wait" title={t(line.isSealedOut ? 'doctor.seal.title' : 'doctor.seal.guardian', { name })}>

@@ -64,9 +64,11 @@ function Line({ grant, unread }: { grant: SharedGrant; unread: number | undefine
           <Data>{home}</Data>
         </span>
         <span>{purpose === '' ? t('design.unknown') : purposeName(purpose)}</span>
-        <span>
-          {t('doctor.granted.until')} <Time atMs={expiresAtMs} />
-        </span>
+        {state === 'revoked' ? null : (
+          <span>
+            {t('doctor.granted.until')} <Time atMs={expiresAtMs} />
+          </span>
+        )}
       </span>
       {message === '' ? null : (
         <p class="said">

@@ -67,7 +67,11 @@ function Line({ line, signers, blockHash }: LineView) {
       {line.isOwn ? null : (
         <Notice title={t('patient.line.unknown')}>
           <p>{t('patient.line.unknown.text')}</p>
-          <Link to="/patient/sharing">{t('patient.line.unknown.revoke')}</Link>
+          {line.kind.startsWith('emergency.') ? (
+            <Link to="/patient/emergency">{t('patient.home.emergency.look')}</Link>
+          ) : (
+            <Link to="/patient/sharing">{t('patient.line.unknown.revoke')}</Link>
+          )}
         </Notice>
       )}
     </>

@@ -6,7 +6,7 @@ import { personText } from '../parts/names.ts';
 type ActKey = Extract<keyof typeof words, `patient.act.${string}`>;
 
 /** Acts by which somebody has seen something of the content, or tried to find it. */
-const SEEING = new Set(['access.request', 'access.search', 'access.report', 'emergency.request']);
+const SEEING = new Set(['access.request', 'access.search', 'access.report', 'emergency.countersign']);
 
 export const hasSeen = ({ kind }: AccessLine): boolean => SEEING.has(kind);
 

@@ -75,7 +75,7 @@ function Choice({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
       <p class="soft">{t('patient.emergency.what')}</p>
       {isOn ? (
         <p>
-          <a href="/account">{t('patient.emergency.card')}</a>
+          <a href="/patient/card">{t('patient.emergency.card')}</a>
         </p>
       ) : null}
       {running === undefined ? null : <Progress step={running.step} label={t('design.commit.waiting')} />}

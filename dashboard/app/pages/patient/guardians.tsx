@@ -12,6 +12,7 @@ import { useQuestion } from '../../state/use-question.ts';
 import type { Asking } from '../../state/use-question.ts';
 import { Question } from '../parts/question.tsx';
 import { Outcome } from '../parts/outcome.tsx';
+import { TheirRecovery } from '../parts/their-recovery.tsx';
 
 type View = OutputOf<'patient.guardians'>;
 type Guardian = View['guardians'][number];
@@ -28,6 +29,16 @@ export function Page() {
       <Ready state={state}>
         {({ guardians, wards }) => (
           <>
+            {wards
+              .filter(({ isBeingRecovered }) => isBeingRecovered)
+              .map(({ patient, patientName }) => (
+                <TheirRecovery
+                  key={patient}
+                  person={patient}
+                  name={patientName || shortId(patient)}
+                  onDone={answer.onDone}
+                />
+              ))}
             <Mine guardians={guardians} onAsk={ask} onDone={answer.onDone} />
             <Wards wards={wards} onAsk={ask} />
           </>

@@ -26,14 +26,7 @@ export function Page() {
       <Ready state={home}>
         {(view) => (
           <>
-            {view.emergencies === 0 ? null : (
-              <Notice tone="halt" title={t('patient.home.emergency', { count: view.emergencies })}>
-                <p>{t('patient.home.emergency.text')}</p>
-                <p>
-                  <Link to="/patient/emergency">{t('patient.home.emergency.look')}</Link>
-                </p>
-              </Notice>
-            )}
+            <EmergencyNotice count={view.emergencies} />
             <Waiting view={view} />
             <Record />
             <Accesses view={view} />
@@ -42,6 +35,17 @@ export function Page() {
         )}
       </Ready>
     </Frame>
+  );
+}
+
+export function EmergencyNotice({ count }: { count: number }) {
+  return count === 0 ? null : (
+    <Notice tone="halt" title={t('patient.home.emergency', { count })}>
+      <p>{t('patient.home.emergency.text')}</p>
+      <p>
+        <Link to="/patient/emergency">{t('patient.home.emergency.look')}</Link>
+      </p>
+    </Notice>
   );
 }
 

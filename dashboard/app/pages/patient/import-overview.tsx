@@ -1,5 +1,5 @@
 import { Data, Notice, Table } from '../../design/index.ts';
-import { unitName } from '#node/records';
+import { unitText } from '#node/records';
 import type { ImportOverview } from '#node/records';
 import { numberText } from '../../words/dates.ts';
 import type { WordKey } from '../../words/loaders.ts';
@@ -99,7 +99,7 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
         {
           id: 'unit',
           label: t('patient.import.unit'),
-          cell: ({ unit }) => <Data>{manner().unit(unitName(unit ?? ''))}</Data>,
+          cell: ({ unit }) => <Data>{manner().unit(unitText(unit))}</Data>,
         },
         {
           id: 'time',

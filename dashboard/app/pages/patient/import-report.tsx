@@ -40,7 +40,8 @@ export function Report({ report }: { report: ImportReport }) {
   );
 }
 
-function titleOf({ isDone, rejected, failure }: ImportReport): string {
+function titleOf({ isDone, rejected, rejects, failure }: ImportReport): string {
   if (!isDone) return t('patient.import.paused');
-  return t(rejected === 0 && failure === undefined ? 'patient.import.done' : 'patient.import.done.partly');
+  if (rejected > 0 || failure !== undefined) return t('patient.import.done.partly');
+  return t(rejects.length === 0 ? 'patient.import.done' : 'patient.import.done.columns');
 }

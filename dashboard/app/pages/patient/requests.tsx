@@ -23,15 +23,10 @@ export function Page() {
             </Empty>
           ) : (
             <>
-              <Group
-                title={t('patient.requests.open')}
-                requests={requests.filter(({ status }) => status === 'open')}
-              />
-              {requests.every(({ status }) => status === 'open') ? null : (
-                <Group
-                  title={t('patient.requests.answered')}
-                  requests={requests.filter(({ status }) => status !== 'open')}
-                />
+              {Object.entries(groupsOf(requests)).map(([group, some]) =>
+                some.length === 0 && group !== 'open' ? null : (
+                  <Group key={group} title={t(`patient.requests.${group as GroupName}`)} requests={some} />
+                ),
               )}
               <More older={older} onMore={() => setLimit(limit + STEP)} />
             </>
@@ -42,6 +37,14 @@ export function Page() {
   );
 }
 
+type GroupName = 'open' | 'answered' | 'others';
+
+const groupsOf = (requests: readonly RequestLine[]): Record<GroupName, RequestLine[]> => ({
+  open: requests.filter(({ asked, status }) => asked === null && status === 'open'),
+  answered: requests.filter(({ asked, status }) => asked === null && status !== 'open'),
+  others: requests.filter(({ asked }) => asked !== null),
+});
+
 function Group({ title, requests }: { title: string; requests: readonly RequestLine[] }) {
   return (
     <Panel title={title}>
@@ -49,9 +52,18 @@ function Group({ title, requests }: { title: string; requests: readonly RequestL
       <ul class="lines">
         {requests.map((request) => (
           <li key={request.id}>
-            <a class="line-title" href={`/patient/requests/${request.id}`}>
-              {personText(request.fromName, request.from)}
-            </a>
+            {request.asked === null ? (
+              <a class="line-title" href={`/patient/requests/${request.id}`}>
+                {personText(request.fromName, request.from)}
+              </a>
+            ) : (
+              <span class="line-title">
+                {t('patient.requests.other', {
+                  name: personText(request.fromName, request.from),
+                  asked: personText(request.asked.name, request.asked.id),
+                })}
+              </span>
+            )}
             <span class="line-facts">
               <span>{request.home}</span>
               <span>{t('patient.requests.asked', { date: dateText(request.timeMs) })}</span>

@@ -36,6 +36,7 @@ export const patientRoutes: Route[] = [
   inCare('/wards/:patient/records/:id/node', 'record.node.title', nodeView),
   inCare('/wards/:patient/series/:code', 'record.series.title', series),
   page('/emergency', 'patient.emergency.title', () => import('./emergency.tsx'), 8),
+  page('/card', 'account.card', () => import('./card.tsx')),
   page('/devices', 'patient.devices.title', () => import('./devices.tsx'), 9),
   page('/download', 'patient.download.title', () => import('./download.tsx'), 10),
 ];

@@ -1,12 +1,13 @@
 import '../record/record.css';
 import { useMemo, useState } from 'preact/hooks';
-import { CommitLine, Data, Empty, Link, Notice, Page as Frame, Steps } from '../../design/index.ts';
+import { CommitLine, Empty, Link, Notice, Page as Frame, Steps } from '../../design/index.ts';
 import { navigate, query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { Recipient } from '../../worker/record/recipients.ts';
 import { dateText } from '../../words/dates.ts';
 import { t } from '../../words/translate.ts';
+import { Asked } from '../parts/asked.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { defaultShare, sharedWith } from '../parts/share-range.ts';
 import type { ShareValues } from '../parts/share-range.ts';
@@ -53,19 +54,6 @@ function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
         outcome={<Outcome of={share} working={t('design.commit.waiting')} />}
       />
     </>
-  );
-}
-
-/** What was asked for stays in sight while it is answered. */
-function Asked({ id }: { id: string }) {
-  const request = useCall('patient.request', { id });
-  if (request.kind !== 'ready' || request.value.message === '') return null;
-  return (
-    <Notice title={t('patient.share.asked')}>
-      <p class="said">
-        <Data>{request.value.message}</Data>
-      </p>
-    </Notice>
   );
 }
 

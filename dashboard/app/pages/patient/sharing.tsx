@@ -1,6 +1,7 @@
 import '../record/record.css';
 import { Button, Empty, Link, Agreed, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
+import { waiting } from '../../state/waiting.ts';
 import type { GrantLine } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../words/dates.ts';
 import { categoryNames, purposeName } from '../../words/clinical/names.ts';
@@ -13,6 +14,7 @@ import { runningAndPast, TakeBack } from '../parts/take-back.tsx';
 import { personText } from '../parts/names.ts';
 import { Answers, useUnread } from '../contact/advice.tsx';
 import type { Unread } from '../contact/advice.tsx';
+import { EmergencyNotice } from './home.tsx';
 
 export function Page() {
   const state = useCall('patient.grants', undefined);
@@ -26,6 +28,7 @@ export function Page() {
   return (
     <Frame title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
       <Agreed height={height} what={t('sharing.revoked')} />
+      <EmergencyNotice count={waiting.value['/patient/emergency'] ?? 0} />
       <Ready state={state}>
         {(grants) => {
           const [running, past] = runningAndPast(grants, changed);
@@ -96,7 +99,9 @@ function GrantPanel({
     <Panel title={name} actions={tag}>
       <p class="line-facts">
         <span>{t('patient.sharing.since', { date: dateText(grant.createdMs) })}</span>
-        <span>{t('patient.sharing.until', { date: dateText(grant.expiresAtMs) })}</span>
+        {grant.state === 'revoked' ? null : (
+          <span>{t('patient.sharing.until', { date: dateText(grant.expiresAtMs) })}</span>
+        )}
         {grant.isOwn ? null : (
           <span>{t('patient.sharing.by', { name: personText(grant.issuerName, grant.issuer) })}</span>
         )}

@@ -1,6 +1,7 @@
 import './list.css';
 import { useState } from 'preact/hooks';
 import { Button, Data, Empty, ProofLine, TextField } from '../../design/index.ts';
+import { withYear } from '#node/records';
 import { query } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { Chart } from '../../worker/record/lines.ts';
@@ -25,7 +26,9 @@ export function RecordList(props: {
   const [typed, setTyped] = useState(words);
   const search = (event: SubmitEvent): void => {
     event.preventDefault();
-    setWords(typed.trim());
+    const whole = withYear(typed.trim(), new Date());
+    setTyped(whole);
+    setWords(whole);
   };
   const { reader } = place;
   return (
@@ -133,6 +136,7 @@ function Found({ chart: { lines, coming, left, similar }, words }: { chart: Char
           </strong>
         </p>
       )}
+      <p class="soft">{t('record.search.files')}</p>
       {similar?.isPartly === true ? <p class="soft">{t('record.search.partly')}</p> : null}
     </div>
   );

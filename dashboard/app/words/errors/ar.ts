@@ -13,6 +13,9 @@ const refusals = {
   'error.input-invalid.range-form.safe': 'لم يُبحث عن شيء بعد.',
   'error.input-invalid.range-form.action':
     'اكتب الرمز والعلامة والرقم دون مسافات: \u20668867-4>=100\u2069 أو \u20668867-4=150..160\u2069.',
+  'error.input-invalid.no keyword.message': 'هذه ليست كلمة، ولا تاريخا يتضح فيه اليوم والشهر.',
+  'error.input-invalid.no keyword.safe': 'لم يُبحث عن شيء بعد.',
+  'error.input-invalid.no keyword.action': 'اكتب كلمة من حرفين أو أكثر، أو تاريخا باسم شهره: 3 أبريل 2026.',
   'error.input-invalid.range-code.message': 'لا قياس له مجالات بهذا الرمز.',
   'error.input-invalid.range-code.safe': 'لم يُبحث عن شيء بعد.',
   'error.input-invalid.range-code.action':

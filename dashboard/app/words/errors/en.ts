@@ -11,6 +11,10 @@ export const words = {
   'error.input-invalid.range-form.safe': 'Nothing was searched yet.',
   'error.input-invalid.range-form.action':
     'Write code, sign and number without spaces: 8867-4>=100 or 8867-4=150..160.',
+  'error.input-invalid.no keyword.message': 'This is no word, and no date of which day and month are clear.',
+  'error.input-invalid.no keyword.safe': 'Nothing was searched yet.',
+  'error.input-invalid.no keyword.action':
+    'Type a word of two letters or more, or a date with the name of its month: 3 Apr 2026.',
   'error.input-invalid.range-code.message': 'No measure with ranges has this code.',
   'error.input-invalid.range-code.safe': 'Nothing was searched yet.',
   'error.input-invalid.range-code.action':

@@ -1,3 +1,4 @@
+import { fromHex } from '#crypto';
 import { API_PREFIX, LABEL_LENGTH_MAX } from '#node/client';
 import type { WorkerContext } from '../context.ts';
 import type { UnlockInput } from './entry.ts';
@@ -141,10 +142,10 @@ export const accountCalls = {
   'account.recovery-now': async (context: WorkerContext) =>
     (await import('./application.ts')).recoveryNow(context),
 
-  /** Stops the recovery of one's own account. */
-  'account.stop-recovery': async ({ signedIn, signal }: WorkerContext) => {
+  /** Stops the recovery of one's own account, or of somebody in one's care (hex). */
+  'account.stop-recovery': async ({ signedIn, signal }: WorkerContext, { person }: { person: string }) => {
     const { client } = signedIn();
-    const { height } = await client.recoveries.veto(client.keys.id, { signal });
+    const { height } = await client.recoveries.veto(fromHex(person), { signal });
     return { height };
   },
 

@@ -1,5 +1,5 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
-import { PERSON_ROLES } from '#consensus/ledger';
+import { PERSON_ROLES, readIdentifiers, stateKeys } from '#consensus/ledger';
 import type { PersonRole, TransactionKind } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#node/client';
 import type { CallOptions, PhrClient, Profile } from '#node/client';
@@ -44,6 +44,8 @@ export interface PersonDetail extends Applicant {
   isOurs: boolean;
   care: CareLine[];
   devices: number;
+  /** A patient who was approved without the tags of her identity: only her card finds her. */
+  isUnfindable: boolean;
   /** What was decided about her or by her, newest first. */
   history: PastDecision[];
   recovery: { status: string; finishFromMs: number; fingerprint: string; isStartedByMe: boolean } | null;
@@ -112,7 +114,10 @@ export async function person(context: WorkerContext, { id: text }: { id: string 
     appliedAtMs(client, found, options),
     client.people.acts(id, options),
   ]);
-  const recovery = await client.recoveries.find(id, options);
+  const [recovery, { get }] = await Promise.all([
+    client.recoveries.find(id, options),
+    client.read([stateKeys.identifiersOf(id)], options),
+  ]);
   const senders = entries.map(({ sender }) => toHex(sender));
   const who = await whoAre(client, senders, options);
   return {
@@ -121,6 +126,8 @@ export async function person(context: WorkerContext, { id: text }: { id: string 
     isOurs: equalBytes(found.home, home.id),
     care: await careOf(client, id, found.role, options),
     devices: found.role === 'patient' ? (await client.care.devices(id, options)).length : 0,
+    isUnfindable:
+      found.role === 'patient' && found.status === 'active' && readIdentifiers(get, id).length === 0,
     history: entries.map(({ kind, height, timeMs: atMs, transaction, sender }) => ({
       kind,
       height,

@@ -11,7 +11,8 @@ export const EVENT_GROUPS = {
   care: /^(assignment|keyring|device)\./,
   records: /^record\./,
   sharing: /^grant\./,
-  access: /^access\./,
+  // Single readings of an emergency summary leave no event: it is open from the countersignature on.
+  access: /^access\.|^emergency\.countersign$/,
   emergency: /^emergency\./,
   evidence: /^evidence\./,
 } as const;
@@ -58,8 +59,12 @@ export interface EventPage {
   validators: number;
 }
 
-const groupOf = (kind: string): EventGroup =>
-  (Object.keys(EVENT_GROUPS) as EventGroup[]).find((group) => EVENT_GROUPS[group].test(kind)) ?? 'people';
+function groupsOf(kind: string): EventGroup[] {
+  const groups = (Object.keys(EVENT_GROUPS) as EventGroup[]).filter((group) =>
+    EVENT_GROUPS[group].test(kind),
+  );
+  return groups.length === 0 ? ['people'] : groups;
+}
 
 const isOpen = ({ groups, concerning, institution, fromMs, toMs }: EventFilter): boolean =>
   groups.length === 0 && `${concerning.trim()}${institution}` === '' && fromMs === null && toMs === null;
@@ -146,7 +151,7 @@ function fitsOf(filter: EventFilter, range: EventRange): (line: EventLine) => bo
     );
   };
   return (line) =>
-    (groups.length === 0 || groups.includes(groupOf(line.kind))) &&
+    (groups.length === 0 || groupsOf(line.kind).some((group) => groups.includes(group))) &&
     (range.patient === undefined || line.kind !== 'record.anchor') &&
     (institution === '' || line.sender.home === institution) &&
     (wanted === '' || concerns(line));

@@ -4,7 +4,7 @@ import type { PhrClient } from '#node/client';
 import type { WorkerContext } from '../context.ts';
 import { keepReadMarks, readMarks } from '../kept/marks.ts';
 
-/** Marks are of one browser: on another device a share that was looked at long ago is not new again. */
+/** Where marks were lost, a share that was looked at long ago is not new again. */
 const NEW_MS = 7 * 86_400_000;
 
 /** The grants of one share have the same parties and the same end, so nothing is opened to count it once. */

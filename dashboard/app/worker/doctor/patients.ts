@@ -5,6 +5,7 @@ import type { KnownValue } from '#node/client';
 import { institutionName } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
 import { keepView, lastView } from '../last-view.ts';
+import { beingRecovered } from '../recovering.ts';
 import type { Self } from '../self.ts';
 import { marksOf } from '../record/mark.ts';
 import { personOrNothing, UNNAMED } from '../record/person.ts';
@@ -33,6 +34,8 @@ export interface PatientLine {
   isSealedOut: boolean;
   /** Somebody acts for the patient, who may not be able to seal the keys to him: this doctor can. */
   isGuardianSealedOut: boolean;
+  /** Her account is getting new keys: this doctor can stop that. */
+  isBeingRecovered: boolean;
 }
 
 /** All patients of the doctor, past and proposed ones too. */
@@ -114,13 +117,14 @@ export async function linesOf(context: WorkerContext): Promise<PatientLine[]> {
   const assignments = await assignmentsOf(context);
   const { client } = context.signedIn();
   const patients = assignments.map(({ patient }) => patient);
-  const [marks, outdated, keyless] = await Promise.all([
+  const [marks, outdated, keyless, recovered] = await Promise.all([
     marksOf(client, patients, { signal: context.signal }),
     client.recoveries.outdated(
       patients.map((patient) => ({ patient, holder: patient })),
       { signal: context.signal },
     ),
     withoutGuardiansKeys(context, patients),
+    beingRecovered(client, patients, { signal: context.signal }),
   ]);
   return await Promise.all(
     assignments.map(async ({ patient, status, hasKeys, changedHeight }, i): Promise<PatientLine> => {
@@ -136,6 +140,7 @@ export async function linesOf(context: WorkerContext): Promise<PatientLine[]> {
         mark: marks[i] ?? '',
         isSealedOut: state === 'in-charge' && outdated[i] === true,
         isGuardianSealedOut: state === 'in-charge' && keyless.has(toHex(patient)),
+        isBeingRecovered: status === 'active' && recovered.has(toHex(patient)),
       };
     }),
   );

@@ -1,6 +1,7 @@
 import { draftKeys, draftSlot, openDraft, sealDraft, toHex, utf8 } from '#crypto';
 import type { DraftKeys } from '#crypto';
 import type { PhrClient } from '#node/client';
+import { keepView, lastView } from '../last-view.ts';
 import { ask } from './database.ts';
 import type { KeptMarks } from './database.ts';
 
@@ -25,11 +26,17 @@ const placeOf = ({ keys: { root, id } }: PhrClient): { keys: DraftKeys; slot: Ui
   return { keys, slot: draftSlot(keys, 'read marks') };
 };
 
-/** Those that another tab wrote meanwhile are among them. */
+/** Under which the heights alone lie at the node, sealed, for her other devices. */
+const READ = 'read 1';
+
+/** Those that another tab wrote meanwhile are among them, and what she had read on another device when she signed in. */
 export async function readMarks(client: PhrClient): Promise<ReadMarks> {
   const mine = known.get(client) ?? new Map<string, ReadMark>();
   const marks = new Map([...mine, ...(await kept(client))]);
   for (const [other, mark] of mine) if (mark.height > (marks.get(other)?.height ?? 0)) marks.set(other, mark);
+  for (const [other, height] of (await lastView<[string, number][]>(client, READ)) ?? [])
+    if (height > (marks.get(other)?.height ?? 0))
+      marks.set(other, { height, records: -1, unread: 0, newestMs: null });
   return marks;
 }
 
@@ -46,7 +53,7 @@ async function kept(client: PhrClient): Promise<[string, ReadMark][]> {
 }
 
 /**
- * Sealed as drafts are, in this browser only. Unlike a draft they do not age: what was read stays read. Who read further
+ * Sealed as drafts are. Unlike a draft they do not age: what was read stays read. Who read further
  * meanwhile is right. @returns all that there are now
  */
 export async function keepReadMarks(client: PhrClient, changed: ReadMarks): Promise<ReadMarks> {
@@ -54,6 +61,8 @@ export async function keepReadMarks(client: PhrClient, changed: ReadMarks): Prom
   for (const [other, mark] of changed)
     if (mark.height >= (marks.get(other)?.height ?? 0)) marks.set(other, mark);
   known.set(client, marks);
+  const read = [...marks].flatMap(([other, { height }]) => (height === 0 ? [] : [[other, height]]));
+  if (read.length > 0) keepView(client, READ, read);
   const { keys, slot } = placeOf(client);
   const box = sealDraft(keys, slot, utf8(JSON.stringify([...marks])));
   const row: KeptMarks = { slot: toHex(slot), owner: toHex(keys.owner), box, savedAtMs: Date.now() };

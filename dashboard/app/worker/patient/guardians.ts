@@ -7,6 +7,7 @@ import { linesOf } from '../guardianships.ts';
 import type { GuardianshipLine } from '../guardianships.ts';
 import { timeAt } from '../block-times.ts';
 import type { WorkerContext } from '../context.ts';
+import { beingRecovered } from '../recovering.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
 
@@ -24,6 +25,8 @@ export interface WardLine extends GuardianshipLine {
   patientName: string;
   /** Her keys are there: without them nothing opens. */
   hasKeys: boolean;
+  /** Her account is getting new keys: her guardian can stop that. */
+  isBeingRecovered: boolean;
 }
 
 export interface GuardiansView {
@@ -52,6 +55,7 @@ export async function guardians(context: WorkerContext): Promise<GuardiansView> 
   const theirs = await Promise.all(
     distinct.map(async (ward) => ({ ward, all: await client.guardians.of(ward, options) })),
   );
+  const recovered = await beingRecovered(client, distinct, options);
   const nameIn = async (all: readonly Guardianship[], guardian: string): Promise<string> => {
     const found = all.find((one) => toHex(one.guardian) === guardian);
     return found === undefined ? '' : await client.guardians.otherName(found, options);
@@ -76,6 +80,7 @@ export async function guardians(context: WorkerContext): Promise<GuardiansView> 
           patientName: await nameIn(all, line.guardian),
           changedMs: await timeAt(client, line.changedHeight, options),
           hasKeys: (await keysOf(self, ward, patient)) !== 'none',
+          isBeingRecovered: line.state === 'active' && recovered.has(line.patient),
         })),
       ),
     ),

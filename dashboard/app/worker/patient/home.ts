@@ -58,15 +58,17 @@ async function waitingFor(self: Self): Promise<Pick<HomeView, 'requests' | 'assi
 }
 
 export async function countWaiting(context: WorkerContext): Promise<Record<string, number>> {
-  const [{ emergencies, requests, assignments }, unread, answers] = await Promise.all([
+  const [{ emergencies, requests, assignments }, unread, answers, wards] = await Promise.all([
     waitingFor(selfOf(context)),
     import('../contact/unread.ts').then(({ unreadMessages }) => unreadMessages(context)),
     import('../contact/advice.ts').then(async ({ adviceThreads, unreadIn }) => {
       const own = context.signedIn().person.id;
       return unreadIn((await adviceThreads(context)).filter(({ patient }) => toHex(patient) === own));
     }),
+    wardsRecovered(selfOf(context)),
   ]);
   return {
+    '/patient/guardians': wards,
     '/patient/messages': unread,
     '/patient/sharing': answers,
     '/patient/emergency': emergencies,
@@ -75,11 +77,20 @@ export async function countWaiting(context: WorkerContext): Promise<Record<strin
   };
 }
 
-async function emergenciesNow({ client, patient, options }: Self): Promise<number> {
-  // Mostly there never was one: then the code of emergencies is not fetched.
-  const key = listCountKey('emergencies-of', patient);
-  const counted = await client.read([key], options);
-  if (readCount(counted.get, 'emergencies-of', patient) === 0) return 0;
-  const notices = await client.emergencies.notices(options);
+/** Mostly there never was one: then the code that reads such a list is not fetched. */
+async function hasAny(
+  { client, patient, options }: Self,
+  list: 'emergencies-of' | 'wards-of',
+): Promise<boolean> {
+  const { get } = await client.read([listCountKey(list, patient)], options);
+  return readCount(get, list, patient) > 0;
+}
+
+const wardsRecovered = async (self: Self): Promise<number> =>
+  (await hasAny(self, 'wards-of')) ? (await import('../recovering.ts')).recoveredWards(self) : 0;
+
+async function emergenciesNow(self: Self): Promise<number> {
+  if (!(await hasAny(self, 'emergencies-of'))) return 0;
+  const notices = await self.client.emergencies.notices(self.options);
   return notices.filter(({ emergency: { phase } }) => phase === 'waiting' || phase === 'open').length;
 }

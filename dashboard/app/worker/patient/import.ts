@@ -190,13 +190,15 @@ function counted(report: ImportReport, batch: Batch): ImportReport {
       ? [{ line: item.line, code: item.code, ...(item.about ? { about: item.about } : {}) }]
       : [],
   );
+  // A column of notes is no reading that was lost: it is named apart.
+  const lost = rejects.filter(({ code }) => code !== 'column-unknown');
   return {
     ...report,
     taken: report.taken + uploaded.length,
     ids: [...report.ids, ...uploaded.map(({ recordId }) => toHex(recordId))],
     known: report.known + anchored,
     duplicates: report.duplicates + others.length - rejects.length,
-    rejected: report.rejected + rejects.reduce((sum, { about }) => sum + (about?.count ?? 1), 0),
+    rejected: report.rejected + lost.reduce((sum, { about }) => sum + (about?.count ?? 1), 0),
     rejects: [...report.rejects, ...rejects].slice(0, REJECTS_LISTED_MAX),
     holders: Math.min(report.holders, ...uploaded.map(({ holders }) => holders)),
     height: Math.max(report.height, ...uploaded.map(({ height }) => height)),

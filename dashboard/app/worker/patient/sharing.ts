@@ -1,4 +1,4 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
 import type { GrantRequest } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#node/client';
@@ -28,6 +28,8 @@ export interface RequestLine {
   from: string;
   fromName: string;
   fromRole: string;
+  /** Who was asked in her place; null when she was herself. */
+  asked: { id: string; name: string } | null;
   /** Institution of who asks. */
   home: string;
   status: string;
@@ -76,24 +78,28 @@ export async function revoke(context: WorkerContext, input: { grant: string }): 
   return revokeShare(selfOf(context), input.grant);
 }
 
-/** The newest requests to see something, answered ones too. */
+/** The newest requests to see something, answered ones too, and those that went to her doctors. */
 export async function requests(
   context: WorkerContext,
   { limit }: { limit: number },
 ): Promise<{ lines: RequestLine[]; older: number }> {
   const self = selfOf(context);
-  const { entries, older } = await self.client.sharing.newestRequests('received', { ...self.options, limit });
-  return { lines: await linesOf(self, entries), older };
+  const newest = (way: 'received' | 'about') =>
+    self.client.sharing.newestRequests(way, { ...self.options, limit });
+  const [toHer, aboutHer] = await Promise.all([newest('received'), newest('about')]);
+  const toOthers = aboutHer.entries.filter(({ to }) => !equalBytes(to, self.patient));
+  const older = Math.max(toHer.older, aboutHer.older);
+  return { lines: await linesOf(self, [...toHer.entries, ...toOthers]), older };
 }
 
 async function linesOf(
-  { client, options }: Self,
+  { client, patient, options }: Self,
   requested: readonly GrantRequest[],
 ): Promise<RequestLine[]> {
   const [names, { get }] = await Promise.all([
     namesOf(
       client,
-      requested.map(({ from }) => toHex(from)),
+      requested.flatMap(({ from, to }) => (equalBytes(to, patient) ? [from] : [from, to])).map(toHex),
       options,
     ),
     client.read(
@@ -103,8 +109,10 @@ async function linesOf(
   ]);
   const lines = requested.map((request) => {
     const person = readPerson(get, request.from);
+    const to = toHex(request.to);
     return {
       ...requestLine(request),
+      asked: to === toHex(patient) ? null : { id: to, name: names.get(to) ?? '' },
       fromName: names.get(toHex(request.from)) ?? '',
       fromRole: person?.role ?? '',
       home: person === undefined ? '' : institutionName(client, person.home),

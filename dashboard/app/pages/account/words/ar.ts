@@ -15,7 +15,9 @@ export const words: Translation<typeof en> = {
   'account.number': 'رقم حسابك',
   'account.card': 'بطاقة لأطبائك',
   'account.card.text':
-    'من يمسح هذا الرمز من طبيب أو دراسة يستطيع أن يطلب منك الوصول. فيه رقم حسابك، ولا يفتح شيئا وحده.',
+    'احملها معك. من يمسحها من الأطباء يستطيع أن يطلب منك الوصول، أو أن يطلب الوصول الطارئ إن أعددته. ولا تفتح شيئا وحدها.',
+  'account.card.show': 'اعرض بطاقتي أو اطبعها',
+  'account.card.finder': 'للأطباء: امسح هذا الرمز للعثور على سجلي الصحي، في الطوارئ أيضا.',
   'account.notify': 'الإشعارات',
   'account.notify.off': 'يستطيع هذا المتصفح إخبارك حين ينتظرك أمر هنا. ولا يقول أبدا ما هو ولا عمن.',
   'account.notify.on': 'يخبرك هذا المتصفح حين ينتظرك أمر هنا ما دمت مسجلا الدخول.',
@@ -156,11 +158,12 @@ export const words: Translation<typeof en> = {
   'account.application.approved': 'تمت الموافقة عليه.',
   'account.application.home': 'المؤسسة',
   'account.application.registered': 'استُلم',
+  'account.application.received': 'نعم، وهو محفوظ لدى المؤسسات',
   'account.application.approvals': 'الموافقات',
   'account.application.of': '{approvals} من {needed}',
   'account.application.go': 'اذهب إلى صفحاتك',
   'account.application.next': 'ماذا بعد',
   'account.application.next.text':
-    'يقارن مسؤولو المؤسسة ما أدخلته بوثائقك. يحتاج المرضى إلى موافقة واحدة والأطباء إلى اثنتين. يمكنك إغلاق هذه الصفحة والمتابعة لاحقا بعبارة المرور.',
+    'اذهب إلى مكتب {home} ومعك جواز السفر أو بطاقة الهوية لمقارنتها بما أدخلته. يحتاج المرضى إلى موافقة واحدة والأطباء إلى اثنتين. يمكنك إغلاق هذه الصفحة والدخول لاحقا لرؤية القرار.',
   'account.application.code': 'لم تحتفظ برمز الاستعادة بعد؟',
 };

@@ -12,7 +12,9 @@ export const words = {
   'account.number': 'Number of your account',
   'account.card': 'Card for your doctors',
   'account.card.text':
-    'A doctor or a study that scans this code can ask you for access. It holds the number of your account and opens nothing by itself.',
+    'Carry it with you. A doctor who scans it can ask you for access, or ask for emergency access if you prepared that. It opens nothing by itself.',
+  'account.card.show': 'Show or print my card',
+  'account.card.finder': 'For doctors: scan this to find my health record, also in an emergency.',
   'account.notify': 'Notifications',
   'account.notify.off':
     'This browser can tell you when something waits for you here. It never says what, or about whom.',
@@ -152,11 +154,12 @@ export const words = {
   'account.application.approved': 'It was approved.',
   'account.application.home': 'Institution',
   'account.application.registered': 'Received',
+  'account.application.received': 'Yes; it is stored at the institutions',
   'account.application.approvals': 'Approvals',
   'account.application.of': '{approvals} of {needed}',
   'account.application.go': 'Go to your pages',
   'account.application.next': 'What happens next',
   'account.application.next.text':
-    'Administrators of the institution compare what you entered with your documents. Patients need one approval, doctors two. You can close this page and check again with your passphrase.',
+    'Go to the office of {home} with your passport or identity card: an administrator compares it with what you entered. Patients need one approval, doctors two. You can close this page, and sign in later to see the decision.',
   'account.application.code': 'Have you not kept your recovery code yet?',
 };

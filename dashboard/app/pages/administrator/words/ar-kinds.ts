@@ -36,7 +36,7 @@ export const kindWords: Translation<typeof en> = {
   'administrator.kind.emergency.share': 'الاشتراك في الوصول الطارئ',
   'administrator.kind.emergency.unshare': 'الانسحاب من الوصول الطارئ',
   'administrator.kind.emergency.request': 'طلب وصول طارئ',
-  'administrator.kind.emergency.countersign': 'الشهادة لحالة طارئة',
+  'administrator.kind.emergency.countersign': 'الشهادة لحالة طارئة وإتاحة الملخص',
   'administrator.kind.emergency.end': 'انتهاء حالة طارئة',
   'administrator.kind.emergency.review': 'الحكم في حالة طارئة',
   'administrator.kind.person.erase': 'محو الحساب والسجل',

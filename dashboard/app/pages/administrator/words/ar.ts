@@ -101,6 +101,10 @@ export const words: Translation<typeof en> = {
     'اسأل عن ذلك قبل القبول: للشخص الواحد تسجيل واحد، ومن فقد مفاتيحه يستعيده بالاسترداد.',
   'administrator.decide.blind':
     'تستطيع أن تقرر دون ذلك، لكن لن يُعثر على هذا التسجيل لاحقا بالاسم وتاريخ الميلاد.',
+  'administrator.decide.twice':
+    'هناك تسجيل بهذا الاسم وتاريخ الميلاد: انظر أعلاه. وقّع ثانية فقط إن كان هذا شخصا آخر.',
+  'administrator.decide.unasked':
+    'تعذّر سؤال المؤسسات الأخرى عن هذا الشخص. إن وقّعت ثانية الآن فلن يجده طبيب بالاسم، ولا حتى في الطوارئ. الأفضل: البحث عن تسجيلات أخرى لاحقا ثم الموافقة.',
   'administrator.moves.title': 'المرضى المنتقلون',
   'administrator.moves.menu': 'الانتقالات',
   'administrator.moves.lead': 'من يطلب أن تكون مؤسستك مؤسسته، ومن من مرضاك يطلب مؤسسة أخرى.',
@@ -133,7 +137,7 @@ export const words: Translation<typeof en> = {
     'أوقفت المؤسسة الحالية الحساب، أو يجري نقله إلى مفاتيح جديدة. لا يمكن الاستقبال ما دام ذلك.',
   'administrator.move.document': 'كما في الوثيقة',
   'administrator.move.document.text':
-    'بالأسماء وتاريخ الميلاد تُسأل كل المؤسسات هل الشخص نفسه مسجل برقم آخر. ولا تعرف أي منها الأسماء. ومن لم يُسأل عنه عند قبوله لا يُعثر عليه.',
+    'بالأسماء وتاريخ الميلاد تُسأل كل المؤسسات هل الشخص نفسه مسجل برقم آخر، وذلك قبل التوقيع. ولا تعرف أي منها الأسماء. وبهذه البيانات يجد الطبيب المريض لاحقا، فصحّحها أولا.',
   'administrator.move.look': 'البحث عن تسجيلات أخرى',
   'administrator.move.looking': 'سؤال كل المؤسسات دون إخبارها بالاسم',
   'administrator.move.missing': 'أدخل ما في الوثيقة',
@@ -173,6 +177,9 @@ export const words: Translation<typeof en> = {
   'administrator.person.lead': 'البيانات المقدمة، وما تقرر، وما يمكنك فعله.',
   'administrator.person.back': 'العودة إلى الأشخاص',
   'administrator.person.self': 'هذا أنت',
+  'administrator.person.unfindable': 'لا يعثر الأطباء على هذا التسجيل بالاسم',
+  'administrator.person.unfindable.text':
+    'لم تُسأل المؤسسات الأخرى عند الموافقة، ولا يمكن تدارك ذلك. يلزم حمل البطاقة، وتُطبع من «حسابي».',
   'administrator.person.self.text': 'لا يقرر أحد في شأن نفسه. يستطيع ذلك مسؤول آخر.',
   'administrator.standing.title': 'ما يمكنك فعله',
   'administrator.standing.decide': 'البت في الطلب',

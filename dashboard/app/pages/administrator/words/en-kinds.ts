@@ -34,7 +34,7 @@ export const kindWords = {
   'administrator.kind.emergency.share': 'Opted into emergency access',
   'administrator.kind.emergency.unshare': 'Opted out of emergency access',
   'administrator.kind.emergency.request': 'Emergency access asked for',
-  'administrator.kind.emergency.countersign': 'Emergency vouched for',
+  'administrator.kind.emergency.countersign': 'Emergency summary opened to a doctor',
   'administrator.kind.emergency.end': 'Emergency ended',
   'administrator.kind.emergency.review': 'Emergency judged',
   'administrator.kind.person.erase': 'Account and record erased',

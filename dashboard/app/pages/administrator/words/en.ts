@@ -110,6 +110,10 @@ export const words = {
     'Ask about it before you approve: one person has one registration. Who lost its keys gets it back by a recovery.',
   'administrator.decide.blind':
     'You can decide without it. This registration will then not be found by name and birth date later.',
+  'administrator.decide.twice':
+    'Somebody with this name and date of birth is registered already: see above. Sign again only if this is another person.',
+  'administrator.decide.unasked':
+    'The other institutions could not be asked about this person. If you sign again now, no doctor will find them by name, not even in an emergency. Better: “Look for other registrations” later, and approve then.',
   'administrator.moves.title': 'Patients who move',
   'administrator.moves.menu': 'Moves',
   'administrator.moves.lead':
@@ -145,7 +149,7 @@ export const words = {
     'Their present institution has suspended the account, or is giving it new keys. Nobody can receive them meanwhile.',
   'administrator.move.document': 'As their document has it',
   'administrator.move.document.text':
-    'With names and birth date all institutions are asked whether the same person is registered under another number. None of them learns the names. Patients of whom that was never asked are not found.',
+    'With names and birth date all institutions are asked, before you sign, whether the same person is registered under another number. None of them learns the names. Doctors will find the patient by exactly these, so correct them first.',
   'administrator.move.look': 'Look for other registrations',
   'administrator.move.looking': 'asking all institutions without telling them the name',
   'administrator.move.missing': 'Enter what the document says',
@@ -176,6 +180,9 @@ export const words = {
   'administrator.person.lead': 'What they said of themselves, what was decided, and what you can do.',
   'administrator.person.back': 'Back to the people',
   'administrator.person.self': 'This is you',
+  'administrator.person.unfindable': 'Doctors do not find this patient by name',
+  'administrator.person.unfindable.text':
+    'The other institutions were not asked at the approval, and that can not be made up for. Tell them to carry their card: they print it under “My account”.',
   'administrator.person.self.text': 'Nobody decides in their own case. Another administrator can.',
   'administrator.standing.title': 'What you can do',
   'administrator.standing.decide': 'Decide about the application',

@@ -7,6 +7,14 @@ export const words: Translation<typeof en> = {
   'doctor.home.lead': 'ما الجديد لدى مرضاك، ومن ينتظرك.',
   'doctor.home.waiting': 'بانتظارك',
   'doctor.home.waiting.none': 'لا أحد ينتظرك.',
+  'doctor.home.recovered': {
+    zero: 'لا حساب قيد الاستعادة',
+    one: 'حساب أحد مرضاك قيد الاستعادة',
+    two: 'حسابان لمرضاك قيد الاستعادة',
+    few: '{count} حسابات لمرضاك قيد الاستعادة',
+    many: '{count} حسابا لمرضاك قيد الاستعادة',
+    other: '{count} حساب لمرضاك قيد الاستعادة',
+  },
   'doctor.home.answers': {
     one: 'رد واحد من زميل',
     two: 'ردان من زملاء',

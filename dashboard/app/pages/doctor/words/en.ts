@@ -4,6 +4,10 @@ export const words = {
   'doctor.home.lead': 'What is new of your patients, and who waits for you.',
   'doctor.home.waiting': 'Waiting for you',
   'doctor.home.waiting.none': 'Nothing is waiting.',
+  'doctor.home.recovered': {
+    one: 'A patient’s account is being recovered: was it they who asked?',
+    other: '{count} patients’ accounts are being recovered: was it they who asked?',
+  },
   'doctor.home.answers': { one: '{count} answer from a colleague', other: '{count} answers from colleagues' },
   'doctor.home.requests': {
     one: '{count} request to see a patient’s data',

@@ -66,6 +66,7 @@ export const addWords: Translation<typeof en> = {
   'patient.import.paused': 'متوقف مؤقتا. ما خُزن يبقى، وتبدأ المتابعة من حيث توقف.',
   'patient.import.done': 'الملف في سجلك.',
   'patient.import.done.partly': 'ما أمكن أخذه من الملف صار في سجلك.',
+  'patient.import.done.columns': 'كل أسطر الملف صارت في سجلك، دون الأعمدة المذكورة أدناه.',
   'patient.import.taken': 'خُزن',
   'patient.import.known': 'موجود في سجلك من قبل',
   'patient.import.duplicates': 'تُرك لأنه مكرر',

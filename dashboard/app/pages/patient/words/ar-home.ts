@@ -79,7 +79,7 @@ export const words: Translation<typeof en> = {
   'patient.act.emergency.share': '{name}: إعداد الوصول الطارئ',
   'patient.act.emergency.unshare': '{name}: استرجاع الوصول الطارئ',
   'patient.act.emergency.request': '{name}: طلبٌ لوصول طارئ',
-  'patient.act.emergency.countersign': '{name}: شهادة لوصول طارئ',
+  'patient.act.emergency.countersign': '{name}: شهادة أتاحت لـ{subject} قراءة ملخص الطوارئ منذ ذلك الوقت',
   'patient.act.emergency.end': '{name}: إنهاء وصول طارئ',
   'patient.act.emergency.review': '{name}: مراجعة وصول طارئ',
   'patient.act.person.register': '{name}: طلبٌ لفتح الحساب',

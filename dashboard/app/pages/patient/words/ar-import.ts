@@ -16,7 +16,8 @@ export const importWords = {
   'patient.import.open': 'بقي أمر واحد، ثم يمكن أخذ القراءات التي في هذا الملف.',
   'patient.import.unread': 'أعمدة لا تُقرأ هنا:',
   'patient.import.about': 'عن:',
-  'patient.import.others': 'هذا شخص آخر بحسب حسابك. خزّنه فقط إن كان ينتمي إلى سجلك:',
+  'patient.import.others':
+    'هذا ليس أنت: الاسم أو تاريخ الميلاد غير ما في حسابك. خزّنه فقط إن كان ينتمي إلى سجلك:',
   'patient.import.breaks': 'ينقطع الملف عند السطر {line}. يمكن تخزين ما قبله، وأحضر الملف ثانية للباقي.',
   'patient.import.broke':
     'ينقطع الملف عند السطر {line}. ما قبله مخزن. أحضر الملف كاملا واختره هنا: لا يُخزن شيء مرتين.',
@@ -56,7 +57,7 @@ export const importWords = {
   'patient.import.range': 'متى',
   'patient.import.place': 'أين',
   'patient.import.see': 'اعرض سجلي',
-  'patient.import.not-you': 'ليس أنت بحسب حسابك',
+  'patient.import.not-you': 'شخص آخر',
   'patient.import.wrong.people': 'حدد السجلات التي تخصك، أو اختر ملفا آخر',
   'patient.import.last': 'آخر استيراد لك',
   'patient.import.last.ask': 'هل تمحو ما خزنه هذا الاستيراد؟',

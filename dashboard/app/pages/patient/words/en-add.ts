@@ -70,6 +70,7 @@ export const addWords = {
   'patient.import.paused': 'Paused. What was stored stays stored; going on begins where it stopped.',
   'patient.import.done': 'The file is in your record.',
   'patient.import.done.partly': 'What could be taken of the file is in your record.',
+  'patient.import.done.columns': 'Every line of the file is in your record, without the columns named below.',
   'patient.import.taken': 'Stored',
   'patient.import.known': 'In your record already',
   'patient.import.duplicates': 'Left out because they were there twice',

@@ -21,7 +21,7 @@ export const words = {
     other: '{count} doctors proposed by your institution',
   },
   'patient.messages.title': 'Messages',
-  'patient.home.accesses': 'Latest accesses by others',
+  'patient.home.accesses': 'What others did lately',
   'patient.home.accesses.none': 'Nobody but you has done anything with your record.',
   'patient.home.accesses.all': {
     one: 'See the whole list ({count} line)',
@@ -58,7 +58,7 @@ export const words = {
   'patient.act.emergency.share': '{name} prepared emergency access',
   'patient.act.emergency.unshare': '{name} took emergency access back',
   'patient.act.emergency.request': '{name} asked for emergency access',
-  'patient.act.emergency.countersign': '{name} vouched for an emergency access',
+  'patient.act.emergency.countersign': '{subject} could read your emergency summary from then on',
   'patient.act.emergency.end': '{name} ended an emergency access',
   'patient.act.emergency.review': '{name} reviewed an emergency access',
   'patient.act.person.register': '{name} applied for the account',

@@ -15,7 +15,7 @@ export const importWords = {
   'patient.import.unread': 'Columns that are not read here:',
   'patient.import.about': 'About:',
   'patient.import.others':
-    'By your account this is somebody else. Store it only if it belongs into your record:',
+    'This is not you: the name or the date of birth is not that of your account. Store it only if it belongs into your record:',
   'patient.import.breaks':
     'The file breaks off at line {line}. What stands before can be stored; get the file again for the rest.',
   'patient.import.broke':
@@ -56,7 +56,7 @@ export const importWords = {
   'patient.import.range': 'When',
   'patient.import.place': 'Where',
   'patient.import.see': 'See my record',
-  'patient.import.not-you': 'not you, by your account',
+  'patient.import.not-you': 'somebody else',
   'patient.import.wrong.people': 'Tick whose records are yours, or choose another file',
   'patient.import.last': 'Your last import',
   'patient.import.last.ask': 'Erase what this import stored?',

@@ -13,7 +13,7 @@ export const sharingWords = {
   'patient.accesses.certainty.word': 'reported by the reader’s program',
   'patient.accesses.certainty.title': 'How sure a line is',
   'patient.accesses.certainty.text':
-    '“Recorded by the network”: the institutions open nothing and change nothing without writing this line. “Reported by the reader’s program”: a doctor in charge holds your keys, so their program says itself what it opened, as anybody’s does of a search; a changed program could keep quiet.',
+    '“Recorded by the network”: without this line nothing opens or changes; an emergency has one line for the whole time that it is open. “Reported by the reader’s program”: a doctor in charge holds your keys, so their program says itself what it opened, as anybody’s does of a search; a changed program could keep quiet.',
   'patient.accesses.refused': 'Refused by your institution',
   'patient.accesses.refused.text':
     'What your institution itself refused to open, the newest cases. This is its word, not proven; other institutions keep lists of their own.',
@@ -51,7 +51,8 @@ export const sharingWords = {
   'patient.sharing.running': 'Shared now',
   'patient.sharing.former': 'No longer shared',
   'patient.sharing.empty': 'Nothing is shared',
-  'patient.sharing.empty.text': 'Only you and your doctors in charge can read your record.',
+  'patient.sharing.empty.text':
+    'Without a share, your record is read by you, your doctors in charge and a guardian. If you prepared emergency access, any doctor can read your emergency summary in an emergency.',
   'patient.sharing.until': 'until {date}',
   'patient.sharing.since': 'since {date}',
   'patient.sharing.by': 'given by {name}',
@@ -59,7 +60,6 @@ export const sharingWords = {
   'patient.sharing.why': 'Why',
   'patient.share.before.does':
     '{name} can search and open what you ticked until {date}. Every opening writes a line that you see.',
-  'patient.share.asked': 'What you were asked for',
   'patient.share.before.name': 'A doctor also learns your name and date of birth.',
   'patient.share.before.revoke': 'You can take it back at any time; then nothing more opens.',
   'patient.share.done': 'Shared.',
@@ -67,6 +67,8 @@ export const sharingWords = {
   'patient.requests.lead': 'Who has asked to see something of your record.',
   'patient.requests.open': 'Waiting for your answer',
   'patient.requests.answered': 'Answered',
+  'patient.requests.others': 'Asked of those who look after you',
+  'patient.requests.other': '{name} asked {asked}',
   'patient.requests.empty': 'Nobody has asked',
   'patient.requests.empty.text': 'When a doctor or researcher asks to see something, it appears here.',
   'patient.requests.none': 'Nothing waits for your answer.',
@@ -120,7 +122,7 @@ export const sharingWords = {
   'patient.doctors.again.title': 'Give {name} the keys again?',
   'patient.emergency.judge.justified': 'It was justified',
   'patient.emergency.judge.not-justified': 'It was not justified',
-  'patient.emergency.card': 'Your card, by which a doctor finds you',
+  'patient.emergency.card': 'Print the card by which a doctor finds you',
   'patient.devices.lead': 'A device writes into your record and can neither read nor search it.',
   'patient.devices.list': 'My devices',
   'patient.devices.empty': 'No device',

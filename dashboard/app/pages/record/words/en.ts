@@ -115,7 +115,8 @@ export const words = {
   'record.summary.later': 'What was written later is not in it.',
   'record.summary.others': 'Also in the summary',
   'record.search.words': 'What to look for',
-  'record.search.hint': 'A word or its beginning, “high” or “low”, or a date.',
+  'record.search.hint': 'A word or its beginning, “high” or “low”, or a date such as 20 Dec 2026.',
+  'record.search.files': 'Of PDFs and pictures only the title is searched, not what stands in them.',
   'record.search.action': 'Search',
   'record.search.found': { one: '{count} record with “{words}”', other: '{count} records with “{words}”' },
   'record.search.similar': {

@@ -1,0 +1,24 @@
+import type { ComponentChildren } from 'preact';
+import { Button } from './button.tsx';
+import type { ButtonKind } from './button.tsx';
+import { saveFile } from './save-file.ts';
+
+/** Hands bytes to the person as a file; they are never stored by the page. */
+export function DownloadButton(props: {
+  children: ComponentChildren;
+  kind?: ButtonKind;
+  /** Made when asked for. */
+  file: () => Promise<{ name: string; mediaType: string; bytes: Uint8Array | Blob } | undefined>;
+  isBusy?: boolean;
+}) {
+  const save = async (): Promise<void> => {
+    const file = await props.file();
+    if (file === undefined) return;
+    saveFile(file);
+  };
+  return (
+    <Button kind={props.kind ?? 'secondary'} isBusy={props.isBusy ?? false} onClick={() => void save()}>
+      {props.children}
+    </Button>
+  );
+}

@@ -1,0 +1,70 @@
+import { expect, it, vi } from 'vitest';
+import { derivePersonKeys, sha256, toHex, utf8 } from '#crypto';
+import { signKeyChange } from '#consensus/ledger';
+import { accountCalls } from '../../../dashboard/app/worker/account/calls.ts';
+import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
+import { keepReadMarks, readMarks } from '../../../dashboard/app/worker/kept/marks.ts';
+import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
+import { contextOf } from '../../bench/worker-context.ts';
+import { admit, openClinic } from '../client/clinic.ts';
+
+it('her doctor and her guardian are told of a recovery of her account, and can stop it', async () => {
+  const { network, maria, alice, bob, administrators } = await openClinic();
+  vi.setSystemTime(network.timeMs);
+  const [first, second] = administrators;
+  const { id } = maria.keys;
+  const gwen = await admit(network, 'gwen', 'patient', 1);
+  await first!.guardians.propose({
+    patient: id,
+    guardian: gwen.keys.id,
+    untilMs: network.timeMs + 86_400_000,
+  });
+  await second!.guardians.confirm(id, gwen.keys.id);
+  const [doctor, guardian] = [contextOf(alice, 'doctor'), contextOf(gwen, 'patient')];
+  const told = async () => [
+    (await doctorCalls['doctor.waiting'](doctor, undefined))['/doctor/patients'],
+    (await doctorCalls['doctor.patients'](doctor, undefined))[0]?.isBeingRecovered,
+    (await patientCalls['patient.waiting'](guardian, undefined))['/patient/guardians'],
+    (await patientCalls['patient.guardians'](guardian, undefined)).wards[0]?.isBeingRecovered,
+    (await doctorCalls['doctor.waiting'](contextOf(bob, 'doctor'), undefined))['/doctor/patients'],
+  ];
+  const next = derivePersonKeys(network.backend, sha256(utf8('an impostor')));
+  const signature = signKeyChange(network.backend, maria.chainId, id, next.publicKeys, next.sign.secretKey);
+
+  for (const who of [doctor, guardian]) {
+    await first!.recoveries.start({ person: id, keys: next.publicKeys, signature });
+    expect(await told()).toEqual([1, true, 1, true, 0]);
+    await accountCalls['account.stop-recovery'](who, { person: toHex(id) });
+    expect(await told()).toEqual([0, false, 0, false, 0]);
+  }
+});
+
+it('a request that went to her doctor is in her list, and does not wait for her', async () => {
+  const { maria, alice, bob } = await openClinic();
+  const patient = maria.keys.id;
+  await bob.sharing.requestAccess({ patient, to: alice.keys.id, message: 'Allergies, please.' });
+  const her = contextOf(maria, 'patient');
+  const { lines } = await patientCalls['patient.requests'](her, { limit: 10 });
+  expect(lines).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
+  expect((await patientCalls['patient.home'](her, undefined)).requests).toBe(0);
+  // Her doctor has it in sight while she answers.
+  const asked = await patientCalls['patient.request'](contextOf(alice, 'doctor'), { id: lines[0]!.id });
+  expect(asked.message).toBe('Allergies, please.');
+});
+
+it('what was read on one device is read on the next', async () => {
+  const { network, maria } = await openClinic();
+  const next = network.client(maria.keys);
+  const atNode = new Map<string, Uint8Array>();
+  vi.spyOn(maria.account, 'keepView').mockImplementation(async (name, view) => void atNode.set(name, view));
+  vi.spyOn(next.account, 'lastView').mockImplementation(async (name) => atNode.get(name));
+  const mark = { records: 3, unread: 0, newestMs: 1 };
+  await keepReadMarks(
+    maria,
+    new Map(Object.entries({ a: { ...mark, height: 7 }, b: { ...mark, height: 0 } })),
+  );
+  // What came since is counted anew.
+  expect([...(await readMarks(next))]).toEqual([
+    ['a', { height: 7, records: -1, unread: 0, newestMs: null }],
+  ]);
+});
