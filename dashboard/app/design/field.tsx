@@ -1,6 +1,5 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { dateText, minuteText } from '../words/dates.ts';
 import { t } from '../words/translate.ts';
 import { problemOf } from './error-summary.tsx';
 import type { Problem } from './error-summary.tsx';
@@ -21,7 +20,7 @@ interface Describing {
   'aria-invalid': boolean;
 }
 
-function describing({ name, hint, problems }: FieldProps): Describing {
+export function describing({ name, hint, problems }: FieldProps): Describing {
   const isWrong = problemOf(problems, name) !== undefined;
   const ids = [...(hint === undefined ? [] : [`${name}-hint`]), ...(isWrong ? [`${name}-error`] : [])];
   return {
@@ -52,7 +51,7 @@ export function HintAndProblem({ name, hint, problems }: FieldProps) {
   );
 }
 
-function Frame(props: FieldProps & { children: ComponentChildren }) {
+export function Frame(props: FieldProps & { children: ComponentChildren }) {
   const isWrong = problemOf(props.problems, props.name) !== undefined;
   return (
     <div class={isWrong ? 'field is-wrong' : 'field'}>
@@ -157,63 +156,6 @@ export function SelectField<V extends string>(
           </option>
         ))}
       </select>
-    </Frame>
-  );
-}
-
-/** A day as it was typed, with its month in letters: a browser shows the field in an order of its own. */
-function writtenOut(value: string, withTime: boolean): string {
-  const atMs = Date.parse(value);
-  if (Number.isNaN(atMs)) return '';
-  return withTime ? minuteText(atMs) : dateText(atMs, 'UTC');
-}
-
-/** `value`: `2026-11-22`, empty when nothing was chosen. */
-export function DateField(
-  props: FieldProps & {
-    value: string;
-    onInput: (value: string) => void;
-    min?: string;
-    max?: string;
-    withTime?: boolean;
-  },
-) {
-  const written = writtenOut(props.value, props.withTime === true);
-  return (
-    <Frame {...props}>
-      <div class="input-row">
-        <input
-          {...describing(props)}
-          type={props.withTime === true ? 'datetime-local' : 'date'}
-          class="input is-medium"
-          value={props.value}
-          min={props.min}
-          max={props.max}
-          onInput={(event) => props.onInput(event.currentTarget.value)}
-        />
-        {written === '' ? null : (
-          <bdi class="suffix" translate={false}>
-            {written}
-          </bdi>
-        )}
-      </div>
-    </Frame>
-  );
-}
-
-export function FileField(
-  props: FieldProps & { accept?: string; isMultiple?: boolean; onChoose: (files: File[]) => void },
-) {
-  return (
-    <Frame {...props}>
-      <input
-        {...describing(props)}
-        type="file"
-        class="input is-file"
-        accept={props.accept}
-        multiple={props.isMultiple === true}
-        onChange={(event) => props.onChoose([...(event.currentTarget.files ?? [])])}
-      />
     </Frame>
   );
 }

@@ -1,0 +1,19 @@
+import { describing, Frame } from './field.tsx';
+import type { FieldProps } from './field.tsx';
+
+export function FileField(
+  props: FieldProps & { accept?: string; isMultiple?: boolean; onChoose: (files: File[]) => void },
+) {
+  return (
+    <Frame {...props}>
+      <input
+        {...describing(props)}
+        type="file"
+        class="input is-file"
+        accept={props.accept}
+        multiple={props.isMultiple === true}
+        onChange={(event) => props.onChoose([...(event.currentTarget.files ?? [])])}
+      />
+    </Frame>
+  );
+}
