@@ -44,7 +44,7 @@ export const SHOTS: readonly Shot[] = [
     devices: '/patient/devices',
     download: '/patient/download',
   }),
-  ...by('ove-lindqvist', '', { account: '/account' }),
+  ...by('ove-lindqvist', '', { account: '/account', 'patient-card': '/patient/card' }),
   ...by('amal-haddad', 'patient-', { requests: '/patient/requests' }),
   ...by('grace-okafor', 'patient-', { guardians: '/patient/guardians' }),
   ...by('alice-berg', 'doctor-', {

@@ -4,6 +4,7 @@ import { signKeyChange } from '#consensus/ledger';
 import { accountCalls } from '../../../dashboard/app/worker/account/calls.ts';
 import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
 import { keepReadMarks, readMarks } from '../../../dashboard/app/worker/kept/marks.ts';
+import { keepView, lastView } from '../../../dashboard/app/worker/last-view.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { contextOf } from '../../bench/worker-context.ts';
 import { admit, openClinic } from '../client/clinic.ts';
@@ -52,12 +53,28 @@ it('a request that went to her doctor is in her list, and does not wait for her'
   expect(asked.message).toBe('Allergies, please.');
 });
 
-it('what was read on one device is read on the next', async () => {
+async function twoDevices() {
   const { network, maria } = await openClinic();
   const next = network.client(maria.keys);
   const atNode = new Map<string, Uint8Array>();
   vi.spyOn(maria.account, 'keepView').mockImplementation(async (name, view) => void atNode.set(name, view));
   vi.spyOn(next.account, 'lastView').mockImplementation(async (name) => atNode.get(name));
+  return { maria, next };
+}
+
+it('a page that was kept is the same on the next device, curves and open ranges too', async () => {
+  const { maria, next } = await twoDevices();
+  const course = { values: Float64Array.of(4.2, Number.NaN), isEntered: Uint8Array.of(0, 1) };
+  const page = {
+    results: [{ course, usual: [Number.NEGATIVE_INFINITY, 5], text: '{"$":"bytes"}' }],
+    proof: null,
+  };
+  keepView(maria, 'page', page);
+  expect(await lastView(next, 'page')).toStrictEqual(page);
+});
+
+it('what was read on one device is read on the next', async () => {
+  const { maria, next } = await twoDevices();
   const mark = { records: 3, unread: 0, newestMs: 1 };
   await keepReadMarks(
     maria,

@@ -25,7 +25,7 @@ const LATEST_MONTHS = 2;
 const LATEST_OF_DEVICE = 12;
 
 /** The number counts up when its form changes. */
-const KEPT = { name: 'latest 1', program: import.meta.url };
+const KEPT = { name: 'latest 2', program: import.meta.url };
 
 interface LatestView {
   vitals: VitalView[];
