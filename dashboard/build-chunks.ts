@@ -69,7 +69,7 @@ const WORKER_LOTS = {
   door: ['dashboard/app/worker/worker.ts', 'dashboard/app/worker/account/calls.ts'],
   keys: ['dashboard/app/worker/account/entry.ts', 'node/client/institutions/roster.ts'],
   record: [
-    'dashboard/app/worker/account/application.ts',
+    'dashboard/app/worker/account/recovery-now.ts',
     'dashboard/app/worker/lazy.ts',
     'dashboard/app/worker/patient/home.ts',
     'node/client/audit/audit.ts',

@@ -22,6 +22,8 @@ export interface Step<V> {
 export function Steps<V>(props: {
   steps: readonly Step<V>[];
   initial: V;
+  /** What was settled before the first question: it stands first among the answers to check. */
+  given?: readonly SummaryRow[];
   /** The question to begin with: 0 unless answers were kept. */
   startAt?: number;
   onChange?: (values: V) => void;
@@ -132,6 +134,7 @@ function Others(props: { at: number; isBusy?: boolean; onBack: () => void; onCan
 function Answers<V>(props: {
   steps: readonly Step<V>[];
   values: V;
+  given?: readonly SummaryRow[];
   onChange: (at: number) => void;
   beforeSubmit?: (values: V) => ComponentChildren;
   outcome?: ComponentChildren;
@@ -154,7 +157,7 @@ function Answers<V>(props: {
   );
   return (
     <>
-      <Summary rows={rows} />
+      <Summary rows={[...(props.given ?? []), ...rows]} />
       {props.beforeSubmit?.(values)}
       {props.outcome}
     </>

@@ -36,7 +36,7 @@ export const STEPS = {
     'dashboard/app/pages/patient/words/en-home.ts',
     'dashboard/app/words/clinical/en-home.ts',
     // Whether somebody recovers the account is asked at every sign-in.
-    'dashboard/app/worker/account/application.ts',
+    'dashboard/app/worker/account/recovery-now.ts',
     'dashboard/app/worker/patient/calls.ts',
     'dashboard/app/worker/patient/home.ts',
     'node/client/audit/audit.ts',

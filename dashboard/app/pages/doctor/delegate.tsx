@@ -95,6 +95,7 @@ function Wizard({
       <Steps
         steps={known ? steps : [patientStep(patients), ...steps]}
         initial={initial}
+        given={known ? patientStep(patients).answers(initial) : []}
         onChange={(values) => setPatient(values.patient)}
         submitLabel={t('sharing.new.sign')}
         onSubmit={(values) => void submit(values)}

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { approvalsNeeded, readRecovery, stateKeys } from '#consensus/ledger';
+import { approvalsNeeded } from '#consensus/ledger';
 import type { WorkerContext } from '../context.ts';
 import { everyInstitution } from '../institutions.ts';
 import type { PersonView } from '../messages.ts';
@@ -29,16 +29,4 @@ export async function application({ signedIn, signal }: WorkerContext): Promise<
     approvalsNeeded: approvalsNeeded(person.role),
     person: person.id,
   };
-}
-
-/** A recovery of one's own account that runs: asked at every sign-in, so without the code of recoveries. */
-export async function recoveryNow({
-  signedIn,
-  signal,
-}: WorkerContext): Promise<{ finishFromMs: number } | null> {
-  const { client } = signedIn();
-  const { id } = client.keys;
-  const proven = await client.read([stateKeys.recovery(id)], { signal });
-  const found = readRecovery(proven.get, id);
-  return found?.status === 'open' ? { finishFromMs: found.finishFromMs } : null;
 }

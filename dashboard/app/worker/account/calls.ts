@@ -140,7 +140,7 @@ export const accountCalls = {
 
   /** A recovery of one's own account that runs; null when none does. */
   'account.recovery-now': async (context: WorkerContext) =>
-    (await import('./application.ts')).recoveryNow(context),
+    (await import('./recovery-now.ts')).recoveryNow(context),
 
   /** Stops the recovery of one's own account, or of somebody in one's care (hex). */
   'account.stop-recovery': async ({ signedIn, signal }: WorkerContext, { person }: { person: string }) => {

@@ -7,8 +7,8 @@ export const contactCalls = {
   'contact.send': lazy(async () => (await import('./conversation.ts')).send),
   'contact.mark-read': lazy(async () => (await import('./conversation.ts')).markRead),
   /** Between who gave a share and the doctor who has it. */
-  'contact.advice': lazy(async () => (await import('./advice.ts')).advice),
-  'contact.send-advice': lazy(async () => (await import('./advice.ts')).sendAdvice),
+  'contact.advice': lazy(async () => (await import('./advice-notes.ts')).advice),
+  'contact.send-advice': lazy(async () => (await import('./advice-notes.ts')).sendAdvice),
   'contact.unread-advice': lazy(async () => (await import('./advice.ts')).unreadByShare),
   /** For guardians as well. `patient`: hex, empty for one's own record. */
   'contact.appointments': lazy(async () => (await import('./appointments.ts')).appointments),

@@ -1,0 +1,20 @@
+import { describing, Frame } from './field.tsx';
+import type { FieldProps } from './field.tsx';
+
+export function TextArea(
+  props: FieldProps & { value: string; onInput: (value: string) => void; rows?: number; lengthMax?: number },
+) {
+  return (
+    <Frame {...props}>
+      <textarea
+        key={props.name}
+        {...describing(props)}
+        class="input"
+        rows={props.rows ?? 4}
+        value={props.value}
+        maxLength={props.lengthMax}
+        onInput={(event) => props.onInput(event.currentTarget.value)}
+      />
+    </Frame>
+  );
+}

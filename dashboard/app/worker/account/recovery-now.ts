@@ -1,0 +1,14 @@
+import { readRecovery, stateKeys } from '#consensus/ledger';
+import type { WorkerContext } from '../context.ts';
+
+/** A recovery of one's own account that runs: asked at every sign-in, so without the code of recoveries. */
+export async function recoveryNow({
+  signedIn,
+  signal,
+}: WorkerContext): Promise<{ finishFromMs: number } | null> {
+  const { client } = signedIn();
+  const { id } = client.keys;
+  const proven = await client.read([stateKeys.recovery(id)], { signal });
+  const found = readRecovery(proven.get, id);
+  return found?.status === 'open' ? { finishFromMs: found.finishFromMs } : null;
+}
