@@ -65,7 +65,7 @@ async function settle(page: Page, path: string): Promise<void> {
   );
   // A long answer is shown in parts.
   await page
-    .getByText(/still being read|Looking for what is new/)
+    .getByText(/still being read|Looking for what is new|^Loading$/i)
     .first()
     .waitFor({ state: 'hidden', timeout: SETTLED_TIMEOUT_MS });
 }

@@ -5,7 +5,7 @@ import {
   IMPORT_FORMATS,
   isColumnMeaning,
   knownUnit,
-  zoneOf,
+  zoneMeant,
 } from '#node/records';
 import type { DateOrder, ImportAnswers, ImportFormat } from '#node/records';
 import { textOption, textsOption, UsageError } from './command.ts';
@@ -40,7 +40,7 @@ export function answersOf(values: OptionValues): ImportAnswers & { readonly form
     textOption(values, 'date-order'),
     textOption(values, 'format'),
   ];
-  if (zone !== undefined && zoneOf(zone) === undefined)
+  if (zone !== undefined && zoneMeant(zone) === undefined)
     throw new UsageError('--zone takes a place such as Europe/Berlin, or an offset such as +01:00');
   if (order !== undefined && !isOneOf(DATE_ORDERS, order))
     throw new UsageError('--date-order takes dmy (day first), mdy (month first) or ymd (year first)');

@@ -6,7 +6,7 @@ import {
   overviewOf,
   takenAmong,
   unitName,
-  zoneOf,
+  zoneMeant,
 } from '#node/records';
 import type { DateOrder, FilePerson, ImportOverview, LeftOut } from '#node/records';
 import type { CliIo } from './command.ts';
@@ -86,7 +86,7 @@ async function answered(
   if (has('zone-missing') && init.zone === undefined) {
     const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
     const reply = (await ask(`In which time zone were these times written? [${here}] `)).trim() || here;
-    if (zoneOf(reply) !== undefined) return { ...init, zone: reply };
+    if (zoneMeant(reply) !== undefined) return { ...init, zone: reply };
   }
   if (has('date-order-missing') && init.dateOrder === undefined) {
     const reply = await ask('Does the day or the month come first in these dates? [day/month] ');

@@ -109,7 +109,7 @@ export { StepDays } from './import/table/step-days.ts';
 export type { DaysSince } from './import/table/day-number.ts';
 export { DATE_ORDERS } from './import/table/written-time.ts';
 export type { DateOrder } from './import/table/written-time.ts';
-export { zoneOf } from './import/table/zone.ts';
+export { zoneMeant } from './import/table/zone.ts';
 export * from './vital-sign-codes.ts';
 export { simulateWearable } from './wearable.ts';
 export type { WearableInit } from './wearable.ts';

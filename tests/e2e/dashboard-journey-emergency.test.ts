@@ -115,7 +115,9 @@ describe('an emergency at night, with one node dead', () => {
     await arrive(page, '/patient/accesses');
     await page.getByText(say('patient.act.emergency.request', { name: 'Bob Whitfield' })).waitFor();
     await tick(page.getByLabel(say('patient.accesses.seen')));
-    await page.getByText(say('patient.act.emergency.countersign', { subject: 'Bob Whitfield' })).waitFor();
+    await page
+      .getByText(say('patient.act.emergency.countersign', { name: '', subject: 'Bob Whitfield' }))
+      .waitFor();
     await arrive(page, '/patient/sharing');
     await page.getByText('An emergency access to your record waits or is open').waitFor();
     await page.context().close();

@@ -3,6 +3,9 @@ import { signal } from '@preact/signals';
 /** How much waits for the person, by the page where it is; empty for who is not signed in. */
 export const waiting = signal<Readonly<Record<string, number>>>({});
 
+/** Before that nobody can say that nothing waits. */
+export const isCounted = (): boolean => Object.keys(waiting.value).length > 0;
+
 export const waitingCount = (): number => Object.values(waiting.value).reduce((sum, count) => sum + count, 0);
 
 /** Counts up when something else waits than before: pages that list it ask again. */

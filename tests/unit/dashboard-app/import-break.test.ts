@@ -101,8 +101,12 @@ it('the page says before it stores anything which records are about somebody els
 it('the table that the page gives as an example is read whole', async () => {
   const context = contextOf((await openClinic()).maria);
   const file = new File([EXAMPLE_TABLE], 'mine.csv');
-  const overview = await patientCalls['patient.look-at-file'](context, { file, answers: { zone: 'UTC' } });
+  const overview = await patientCalls['patient.look-at-file'](context, {
+    file,
+    answers: { zone: 'new york' },
+  });
   expect(overview).toMatchObject({ records: 5, leftOut: [] });
+  expect(overview.kinds[0]?.first).toBe('2026-03-14T07:30:00-04:00');
 });
 
 it('a column of notes is named, and not counted as readings that were lost', async () => {

@@ -3,11 +3,12 @@ import { derivePersonKeys, sha256, toHex, utf8 } from '#crypto';
 import { signKeyChange } from '#consensus/ledger';
 import { accountCalls } from '../../../dashboard/app/worker/account/calls.ts';
 import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
+import { entryCalls } from '../../../dashboard/app/worker/entry/calls.ts';
 import { keepReadMarks, readMarks } from '../../../dashboard/app/worker/kept/marks.ts';
 import { keepView, lastView } from '../../../dashboard/app/worker/last-view.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { contextOf } from '../../bench/worker-context.ts';
-import { admit, openClinic } from '../client/clinic.ts';
+import { admit, NOVEMBER, openClinic, readings } from '../client/clinic.ts';
 
 it('her doctor and her guardian are told of a recovery of her account, and can stop it', async () => {
   const { network, maria, alice, bob, administrators } = await openClinic();
@@ -51,6 +52,30 @@ it('a request that went to her doctor is in her list, and does not wait for her'
   // Her doctor has it in sight while she answers.
   const asked = await patientCalls['patient.request'](contextOf(alice, 'doctor'), { id: lines[0]!.id });
   expect(asked.message).toBe('Allergies, please.');
+});
+
+it('after the patient has taken a share back, her doctor’s entries still reach the emergency summary', async () => {
+  const { network, maria, alice, bob } = await openClinic();
+  vi.setSystemTime(network.timeMs);
+  const [her, patient] = [contextOf(maria, 'patient'), maria.keys.id];
+  await maria.records.upload({ patient, records: readings(2) });
+  await patientCalls['patient.emergency-in'](her, undefined);
+  const deposit = await maria.emergencies.deposit(patient);
+  const { grant } = await maria.sharing.grant({
+    patient,
+    delegate: bob.keys.id,
+    categories: ['vital-signs'],
+    months: [NOVEMBER],
+    purpose: 'TREAT',
+    expiresAtMs: network.timeMs + 86_400_000,
+  });
+  await patientCalls['patient.revoke'](her, { grant: toHex(grant) });
+  await expect
+    .poll(async () => (await maria.emergencies.deposit(patient))?.height)
+    .toBeGreaterThan(deposit!.height);
+  await alice.care.renewKeys(patient);
+  const doctor = contextOf(alice, 'doctor');
+  expect(await entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) })).toBe(false);
 });
 
 async function twoDevices() {

@@ -144,15 +144,19 @@ describe('an emergency summary', () => {
       await vouching.emergencies.countersign(emergency);
       const opened = await doctorCalls['doctor.open-emergency'](contextOf(bob), { id: toHex(emergency) });
       await bob.emergencies.end(emergency);
-      return linesIn(opened.summary!.sections)['allergies']!.join();
+      return `${linesIn(opened.summary!.sections)['allergies']!.join()}${opened.isBehind ? '?' : '.'}`;
     };
     await clinic.maria.care.startGeneration(patient);
     await write(alice, allergy('Strawberry', { recordedDate: '2026-12-02' }));
     // Her doctor can not lay the new keys down, and leaves what is there.
     await keep({ client: alice, patient, options: contextOf(alice) as never });
-    expect(await found()).toContain('Latex');
+    // Whoever reads or writes is told so.
+    expect(await found()).toMatch(/Latex.*\?$/);
+    expect(
+      await entryCalls['entry.misses-summary'](contextOf(alice, 'doctor'), { patient: toHex(patient) }),
+    ).toBe(true);
     await keep({ client: clinic.maria, patient, options: maria as never });
-    expect(await found()).toContain('Strawberry');
+    expect(await found()).toMatch(/Strawberry.*\.$/);
   });
 
   it('has no date for what has none, and shows what stands in none of its sections', () => {

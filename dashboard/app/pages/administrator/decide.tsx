@@ -47,7 +47,7 @@ export function Page({ parameters }: PageProps) {
                 <Decision id={id} decided={decided} role={detail.role} />
               </Outcome>
             )}
-            <Summary rows={profileRows(detail)} />
+            <Summary rows={profileRows({ ...detail, state: decided?.state ?? detail.state })} />
             {decided === undefined ? (
               <Application
                 detail={detail}

@@ -34,7 +34,11 @@ export function ConversationPage({ person }: { person: string }) {
       {isDoctor ? <RecordBanner patient={person} /> : null}
       {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
         <Ready state={state}>
-          {(ready) => <Messages talk={ready} name={name} onOlder={() => setCount(count + SHOWN)} />}
+          {(ready) =>
+            ready.messages.length === 0 && state.kind === 'ready' && state.isReloading ? null : (
+              <Messages talk={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
+            )
+          }
         </Ready>
       )}
       {talk === undefined ? null : talk.isOpen ? (

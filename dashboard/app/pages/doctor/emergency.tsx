@@ -182,6 +182,11 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
   const { summary, records, threshold } = opened;
   return (
     <div class="stack">
+      {opened.isBehind ? (
+        <Notice tone="halt" title={t('doctor.emergency.behind')}>
+          <p>{t('doctor.emergency.behind.text')}</p>
+        </Notice>
+      ) : null}
       {summary === null ? null : <SummarySheet summary={summary} />}
       {records.map(({ id, read, json }) => (
         <Panel key={id}>

@@ -12,7 +12,7 @@ import {
   Time,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { waiting } from '../../state/waiting.ts';
+import { isCounted, waiting } from '../../state/waiting.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
 import type { WorkLine } from '../../worker/doctor/work-list.ts';
 import { categoryNames } from '../../words/clinical/names.ts';
@@ -55,7 +55,7 @@ function Waiting({ view }: { view: DoctorHome }) {
   return (
     <Panel title={t('doctor.home.waiting')}>
       {messages + answers + requests + shared + emergencies + sealed + recovered === 0 ? (
-        <p class="soft">{t('doctor.home.waiting.none')}</p>
+        <p class="soft">{t(isCounted() ? 'doctor.home.waiting.none' : 'design.loading')}</p>
       ) : null}
       <ul class="numbered">
         {sealed === 0 ? null : (

@@ -65,6 +65,7 @@ export function Page({ parameters }: PageProps) {
           <Notice tone="good" title={t('entry.done')}>
             <CommitLine height={written.height} stored={written.holders} total={written.institutions} />
           </Notice>
+          {isAppointment ? null : <MissedSummary patient={place.patient} />}
         </div>
       )}
       <p>
@@ -72,6 +73,16 @@ export function Page({ parameters }: PageProps) {
       </p>
     </Frame>
   );
+}
+
+/** Who has just entered an allergy must not believe that a doctor in an emergency will read of it. */
+function MissedSummary({ patient }: { patient: string }) {
+  const state = useCall('entry.misses-summary', { patient });
+  return state.kind === 'ready' && state.value ? (
+    <Notice tone="wait" title={t('entry.missed')}>
+      <p>{t('entry.missed.text')}</p>
+    </Notice>
+  ) : null;
 }
 
 function Correction({ place, onWritten }: { place: Place; onWritten: (written: Written) => void }) {

@@ -1,5 +1,5 @@
 import './parts.css';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { Button, Data, Empty, Failure, Panel, Progress } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -15,6 +15,9 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const [answer, setAnswer] = useState<OutputOf<'doctor.find-patient'>>();
   const look = useAction('doctor.find-patient');
+  // The form around it is filled in while the institutions are asked.
+  const newest = useRef(onFound);
+  newest.current = onFound;
   if (said === undefined)
     return (
       <Button kind="quiet" onClick={() => setSaid({ family: '', given: '', birthDate: '' })}>
@@ -32,7 +35,7 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
     // Nobody in a hurry presses the only name once more.
     const [only, ...others] = next?.found ?? [];
     if (only !== undefined && others.length === 0 && next?.unchecked.length === 0)
-      onFound({ id: only.id, name });
+      newest.current({ id: only.id, name });
   };
   return (
     <div

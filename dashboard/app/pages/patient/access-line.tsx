@@ -4,8 +4,10 @@ import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AccessLine } from '../../worker/patient/access-lines.ts';
 import { listText } from '../../words/manner.ts';
+import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 import { actorText, actText } from './acts.ts';
+import { ReadLine } from '../parts/read-line.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { personText } from '../parts/names.ts';
 
@@ -78,14 +80,30 @@ function Line({ line, signers, blockHash }: LineView) {
   );
 }
 
+/** By what they are: a number says nothing of what somebody has read. */
 function Records({ ids }: { ids: readonly string[] }) {
+  const state = useCall('record.some', { patient: '', ids: ids.slice(0, RECORDS_SHOWN_MAX) });
   return (
-    <ul class="lines">
-      {ids.slice(0, RECORDS_SHOWN_MAX).map((id, i) => (
-        <li key={id}>
-          <a href={`/patient/records/${id}`}>{t('patient.line.record', { number: i + 1 })}</a>
-        </li>
-      ))}
-    </ul>
+    <Ready state={state}>
+      {(lines) => (
+        <ul class="lines">
+          {lines.map(({ id, read }) => (
+            <li key={id}>
+              {read === null ? (
+                <a href={`/patient/records/${id}`}>{t('clinical.untitled')}</a>
+              ) : (
+                <>
+                  <ReadLine read={read} href={`/patient/records/${id}`} />
+                  <span class="line-facts">{said(read.time)}</span>
+                </>
+              )}
+            </li>
+          ))}
+          {lines.length < ids.length ? (
+            <li>{t('patient.line.others', { count: ids.length - lines.length })}</li>
+          ) : null}
+        </ul>
+      )}
+    </Ready>
   );
 }

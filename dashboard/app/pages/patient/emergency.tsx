@@ -1,6 +1,16 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import { Agreed, Button, Failure, Page as Frame, Panel, Progress, Tag, Time } from '../../design/index.ts';
+import {
+  Agreed,
+  Button,
+  Failure,
+  Notice,
+  Page as Frame,
+  Panel,
+  Progress,
+  Tag,
+  Time,
+} from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { EmergencyView } from '../../worker/patient/care.ts';
@@ -23,6 +33,11 @@ export function Page() {
       <Ready state={state}>
         {(view) => (
           <>
+            {view.isBehind ? (
+              <Notice tone="wait" title={t('patient.emergency.behind')}>
+                <p>{t('patient.emergency.behind.text')}</p>
+              </Notice>
+            ) : null}
             <Choice view={view} onDone={state.reload} />
             <Accesses view={view} onDone={state.reload} />
             {view.deposit === null ? null : <Written key={view.deposit.height} />}

@@ -3,7 +3,7 @@ import type { ComponentType } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Link, Loading, Notice, Page as Frame, Panel, ProofLine, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { waiting } from '../../state/waiting.ts';
+import { isCounted, waiting } from '../../state/waiting.ts';
 import type { HomeView } from '../../worker/patient/home.ts';
 import { loadWords, t } from '../../words/translate.ts';
 import { actText } from './acts.ts';
@@ -65,7 +65,9 @@ function Waiting({ view }: { view: HomeView }) {
   const messages = waiting.value['/patient/messages'] ?? 0;
   return (
     <Panel title={t('patient.home.waiting')}>
-      {requests + assignments + messages === 0 ? <p class="soft">{t('patient.home.waiting.none')}</p> : null}
+      {requests + assignments + messages === 0 ? (
+        <p class="soft">{t(isCounted() ? 'patient.home.waiting.none' : 'design.loading')}</p>
+      ) : null}
       {requests === 0 ? null : (
         <p>
           <a href="/patient/requests">{t('patient.home.waiting.requests', { count: requests })}</a>

@@ -4,6 +4,7 @@ import type { ImportOverview } from '#node/records';
 import { numberText } from '../../words/dates.ts';
 import type { WordKey } from '../../words/loaders.ts';
 import { listText, manner } from '../../words/manner.ts';
+import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';
 
 /** Types of FHIR as people call them; a rare one keeps its own name. */
@@ -35,7 +36,8 @@ const TYPE_WORDS = new Map<string, WordKey>([
   ['Provenance', 'patient.import.kind.origin'],
 ]);
 
-const day = (time: string | undefined): string => time?.slice(0, 10) ?? '';
+const day = (time: string | undefined): string =>
+  time === undefined ? '' : said({ date: time.slice(0, 10) });
 
 type People = ImportOverview['people'];
 
@@ -99,7 +101,11 @@ export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
         {
           id: 'unit',
           label: t('patient.import.unit'),
-          cell: ({ unit }) => <Data>{manner().unit(unitText(unit))}</Data>,
+          cell: ({ unit }) => (
+            <span class="unbroken">
+              <Data>{manner().unit(unitText(unit))}</Data>
+            </span>
+          ),
         },
         {
           id: 'time',

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { Button, CheckboxesField, RadiosField, SelectField, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
-import { COLUMN_MEANINGS, DAYS_SINCE, roleOfWords, takenAmong, unitName, zoneOf } from '#node/records';
+import { COLUMN_MEANINGS, DAYS_SINCE, roleOfWords, takenAmong, unitName, zoneMeant } from '#node/records';
 import type { DateOrder, DaysSince, ImportAnswers, ImportOverview } from '#node/records';
 import { signName } from '../../words/clinical/names.ts';
 import { listText, manner } from '../../words/manner.ts';
@@ -92,7 +92,7 @@ function answersWith(before: ImportAnswers, open: Open, said: Said): ImportAnswe
 
 function problemsOf(open: Open, said: Said): Problem[] {
   const isNobody = open.people.length > 0 && said.people.length === 0;
-  const isNoZone = open.zone && zoneOf(said.zone) === undefined;
+  const isNoZone = open.zone && zoneMeant(said.zone) === undefined;
   return [
     ...(isNoZone ? [{ field: 'import-zone', text: t('patient.import.wrong.zone') }] : []),
     ...(isNobody ? [{ field: 'import-people', text: t('patient.import.wrong.people') }] : []),

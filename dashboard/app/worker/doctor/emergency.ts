@@ -8,6 +8,7 @@ import type { EmergencyLines } from '../emergencies.ts';
 import { optionsOf } from '../call-options.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
+import { isSummaryBehind } from '../record/summary-reach.ts';
 import { groundOf, resourceIn, viewOf } from '../record/read.ts';
 import type { ReadView } from '../record/read.ts';
 import { shownText } from '../record/shown.ts';
@@ -133,6 +134,8 @@ async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8A
 /** What was laid down for an emergency: the summary, if there is one, and whatever else lies there. */
 export interface EmergencyOpened extends Openings {
   summary: SummaryView | null;
+  /** What was entered since could not get into it. */
+  isBehind: boolean;
   /** `read`: null for what is no FHIR resource. */
   records: { id: string; read: ReadView | null; json: string }[];
   threshold: number;
@@ -158,6 +161,7 @@ export async function openEmergency(context: WorkerContext, input: { id: string 
   const ground = groundOf(current, undefined);
   return {
     summary: summaries[0]?.view ?? null,
+    isBehind: found !== undefined && (await isSummaryBehind({ client, patient: found.patient, options })),
     records: current
       .filter((record) => record !== summaries[0]?.record)
       .map((record) => {

@@ -12,6 +12,7 @@ import { openedOf, recordById } from '../record/chart.ts';
 import { saveForm } from '../record/form.ts';
 import { holdsFor } from '../record/holding.ts';
 import { keepSummary } from '../record/keep-summary.ts';
+import { isSummaryBehind } from '../record/summary-reach.ts';
 import { isDoctor, ownerFor } from '../record/whose.ts';
 import type { RecordPlace } from '../record/whose.ts';
 
@@ -100,3 +101,9 @@ export async function replace(
   keepSummary(self);
   return writtenOf(self, written);
 }
+
+/** Whether what somebody else than the patient enters now stays out of her emergency summary. */
+export const missesSummary = async (
+  context: WorkerContext,
+  { patient }: { patient: string },
+): Promise<boolean> => patient !== '' && (await isSummaryBehind(await ownerFor(context, patient)));

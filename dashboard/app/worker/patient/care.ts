@@ -10,6 +10,8 @@ import { timeAt } from '../block-times.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
 import { summaryOnRecord, writeEmergencySummary } from './emergency-summary.ts';
+import { keepSummary } from '../record/keep-summary.ts';
+import { isSummaryBehind } from '../record/summary-reach.ts';
 import { selfOf } from '../self.ts';
 
 /** A doctor in charge, proposed or former. */
@@ -27,6 +29,8 @@ export interface DoctorLine {
 export interface EmergencyView {
   /** Null when the patient never opted in. */
   deposit: { threshold: number; height: number; timeMs: number; isTakenBack: boolean } | null;
+  /** What is entered now does not get into the summary. */
+  isBehind: boolean;
   institutions: number;
   threshold: number;
   accesses: {
@@ -99,8 +103,10 @@ export async function summary(context: WorkerContext): Promise<SummaryView | nul
 }
 
 export async function emergency(context: WorkerContext): Promise<EmergencyView> {
-  const { client, patient, options } = selfOf(context);
-  const [deposit, ids] = await Promise.all([
+  const self = selfOf(context);
+  const { client, patient, options } = self;
+  const [isBehind, deposit, ids] = await Promise.all([
+    isSummaryBehind(self),
     client.emergencies.deposit(patient, options),
     client.emergencies.of(patient, options),
   ]);
@@ -125,6 +131,7 @@ export async function emergency(context: WorkerContext): Promise<EmergencyView> 
             timeMs: deposit.timeMs,
             isTakenBack: deposit.endedHeight !== null,
           },
+    isBehind,
     institutions: institutionsOf(client).length,
     threshold: Math.max(2, client.genesis.parameters.grantThresholdMin),
     accesses: found
@@ -175,7 +182,8 @@ export async function endEmergency(
   context: WorkerContext,
   input: { id: string },
 ): Promise<{ height: number }> {
-  const { client, options } = selfOf(context);
-  const { height } = await client.emergencies.end(idOf(input.id), options);
+  const self = selfOf(context);
+  const { height } = await self.client.emergencies.end(idOf(input.id), self.options);
+  keepSummary(self);
   return { height };
 }

@@ -1,5 +1,4 @@
 import { equalBytes, toHex } from '#crypto';
-import { readKitSerial, readKitSince, readSharing, stateKeys } from '#consensus/ledger';
 import type { Hit, OpenedRecord, PhrClient } from '#node/client';
 import { encodeSummary, objectsOf, textOf } from '#node/records';
 import type { Resource, SummaryEntry } from '#node/records';
@@ -7,6 +6,7 @@ import { recordsOf } from '../record/chart.ts';
 import { holdingRecords, ownerOf } from '../record/holding.ts';
 import { parseJson } from '../record/json.ts';
 import { resourceIn } from '../record/read.ts';
+import { isSummaryBehind } from '../record/summary-reach.ts';
 import type { Self } from '../self.ts';
 
 /** A search takes a word with a colon as one. */
@@ -58,12 +58,9 @@ async function renew(self: Self): Promise<void> {
  * Whether the institutions can open what is written now. Keys are renewed when somebody's access ends, and a summary under keys
  * that came after the deposit would hide the one before from whoever has to help.
  */
-async function isWithinReach({ client, patient, options }: Self): Promise<boolean> {
-  await client.care.renewKeys(patient, options);
-  const { get } = await client.read([stateKeys.sharing(patient), stateKeys.kits(patient)], options);
-  const serial = readKitSerial(get, patient);
-  const renewed = await client.read([stateKeys.kitSince(patient, serial)], options);
-  return (readSharing(get, patient)?.height ?? 0) >= (readKitSince(renewed.get, patient, serial) ?? 0);
+async function isWithinReach(self: Self): Promise<boolean> {
+  await self.client.care.renewKeys(self.patient, self.options);
+  return !(await isSummaryBehind(self));
 }
 
 async function isEmergency({ client, patient, options }: Self): Promise<boolean> {

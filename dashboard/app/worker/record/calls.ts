@@ -7,6 +7,7 @@ export const recordCalls = {
   'record.list': lazy(async () => (await import('./reader.ts')).list),
   /** Of the same list, while a long log is being read for it. */
   'record.newest': lazy(async () => (await import('./reader.ts')).newest),
+  'record.some': lazy(async () => (await import('./reader.ts')).some),
   'record.series': lazy(async () => (await import('./reader.ts')).series),
   'record.open': lazy(async () => (await import('./reader.ts')).open),
   'record.node-view': lazy(async () => (await import('./reader.ts')).nodeView),

@@ -1,3 +1,4 @@
+import { toHex } from '#crypto';
 import { seriesOf } from '#node/records';
 import type { WorkerContext } from '../context.ts';
 import type { Self } from '../self.ts';
@@ -6,7 +7,7 @@ import { nodeViewOf, recordView } from './document.ts';
 import type { NodeView, RecordView } from './document.ts';
 import { groundFor } from './holding.ts';
 import { keptPage } from './kept-page.ts';
-import { chartOf } from './lines.ts';
+import { chartOf, linesOf } from './lines.ts';
 import type { Chart, ListInput, RecordLine } from './lines.ts';
 import { newestOf } from './newest.ts';
 import { proofAt } from './proof.ts';
@@ -64,6 +65,18 @@ export async function list(context: WorkerContext, input: Whose & ListInput): Pr
 
 export async function newest(context: WorkerContext, input: Whose & ListInput): Promise<RecordLine[]> {
   return newestOf(await readerFor(context, input), input);
+}
+
+/** The lines of these records (hex); what was erased has none. */
+export async function some(context: WorkerContext, input: Whose & { ids: string[] }): Promise<RecordLine[]> {
+  const self = await readerFor(context, input);
+  const { hits } = await hitsOf(self, {});
+  const wanted = new Set(input.ids);
+  const records = await openAll(
+    self,
+    hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
+  );
+  return linesOf(self, records, await groundFor(self, records));
 }
 
 export async function series(

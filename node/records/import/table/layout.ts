@@ -11,7 +11,7 @@ import { isNone, markShownBy, quantityIn, unitThatFits } from './written-value.t
 import type { DecimalMark } from './written-value.ts';
 import { orderShownBy, writtenTime } from './written-time.ts';
 import type { DateOrder, WrittenTime } from './written-time.ts';
-import { zoneOf } from './zone.ts';
+import { zoneMeant, zoneOf } from './zone.ts';
 import type { Zone } from './zone.ts';
 
 export interface Column extends Heading {
@@ -129,7 +129,7 @@ export function layoutOf(
   const times = timesOf(columns, rows);
   const mark = markOf(columns, rows);
   const order = answers.dateOrder ?? orderOf(times, rows);
-  const zone = zoneOf(form?.zone ?? '') ?? zoneOf(answers.zone ?? '');
+  const zone = zoneOf(form?.zone ?? '') ?? zoneMeant(answers.zone ?? '');
   const place = (role: Role): number => columns.findIndex((column) => column.role === role);
   const at = {
     zone: place('zone'),

@@ -24,6 +24,14 @@ export function zoneOf(text: string): Zone | undefined {
   }
 }
 
+/** As a person answers: also by the city alone after which a zone is called. */
+export function zoneMeant(answer: string): Zone | undefined {
+  const city = `/${answer.trim().toLowerCase().replaceAll(' ', '_')}`;
+  return (
+    zoneOf(answer) ?? Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(city))
+  );
+}
+
 const formats = new Map<string, Intl.DateTimeFormat>();
 const known = new Map<string, number>();
 const KNOWN_MAX = 10_000;

@@ -277,7 +277,7 @@ export const words: Translation<typeof en> = {
   'administrator.emergency.countersign': 'اشهد للطلب',
   'administrator.emergency.countersign.title': 'أتشهد لهذه الحالة الطارئة؟',
   'administrator.emergency.countersign.text':
-    'تحدث مع الطبيب أولا. بتوقيعك تفرج المؤسسات عن سجل الطوارئ لهذا الطلب حتى ينتهي الوقت أو ينهيه أحد. ويبقى اسمك في قائمة المريض.',
+    'تحدث مع الطبيب أولا. بتوقيعك تفرج المؤسسات عن سجل الطوارئ لهذا الطلب حتى ينتهي الوقت أو ينهيه أحد. ويبقى توقيعك في قائمة المريض.',
   'administrator.emergency.end': 'أنهه الآن',
   'administrator.emergency.end.title': 'إنهاء هذه الحالة الآن؟',
   'administrator.emergency.end.text': 'بعد ذلك لا يُفتح شيء آخر. ما قُرئ يبقى مقروءا.',

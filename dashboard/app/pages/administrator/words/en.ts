@@ -293,7 +293,7 @@ export const words = {
   'administrator.emergency.countersign': 'Vouch for it',
   'administrator.emergency.countersign.title': 'Vouch for this emergency?',
   'administrator.emergency.countersign.text':
-    'Speak with the doctor first. With your signature the institutions release the emergency record to them, until the time is over or somebody ends it. Your name stands in the list of the patient.',
+    'Speak with the doctor first. With your signature the institutions release the emergency record to them, until the time is over or somebody ends it. Your signature stands in the list of the patient.',
   'administrator.emergency.end': 'End it now',
   'administrator.emergency.end.title': 'End this emergency now?',
   'administrator.emergency.end.text': 'From then on nothing more can be opened. What was read stays read.',

@@ -215,7 +215,7 @@ export const words: Translation<typeof en> = {
   },
   'doctor.opened.nothing': 'لا يوجد شيء هناك. هذا لا يعني أنه لا يوجد ما يجب معرفته.',
   'doctor.opened.emergency':
-    'شاركت {threshold} مؤسسات على الأقل وأثبتت ذلك. تذكر قائمة المريض أنك طلبت ومن أيّد طلبك.',
+    'شاركت {threshold} مؤسسات على الأقل وأثبتت ذلك. تذكر قائمة المريض أنك طلبت، ومنذ متى أمكنك الاطلاع.',
   'doctor.opened.line': 'شاركت {threshold} مؤسسات على الأقل وأثبتت ذلك. يرى المريض هذا السطر.',
   'doctor.opened.block': 'الكتلة {height}',
   'doctor.opened.refusals': 'لم تشارك:',
@@ -226,6 +226,9 @@ export const words: Translation<typeof en> = {
   'doctor.emergency.lead': 'لمريض لا يمكن سؤاله. لا يكون صامتا أبدا.',
   'doctor.emergency.one': 'تذكر سببا وتؤكد أنك أنت.',
   'doctor.emergency.two': 'يشهد مسؤول من مؤسستك خلال ساعة.',
+  'doctor.emergency.behind': 'قد يكون هذا الملخص قديما',
+  'doctor.emergency.behind.text':
+    'لم يعد يتبع السجل منذ آخر دخول لصاحبه. الحساسيات والأدوية المُدخلة بعد التاريخ أدناه غير موجودة فيه: اسأل الطبيب المعالج.',
   'doctor.emergency.three': 'يحصل المريض على سطر فورا. وينتهي الوصول من تلقاء نفسه.',
   'doctor.emergency.four': 'يراجعه شخص لم يشارك فيه.',
   'doctor.emergency.form': 'طلب الوصول',

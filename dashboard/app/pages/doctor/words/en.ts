@@ -185,7 +185,7 @@ export const words = {
   'doctor.opened.title': { one: '{count} record was opened', other: '{count} records were opened' },
   'doctor.opened.nothing': 'Nothing lies there. This does not mean that there is nothing to know.',
   'doctor.opened.emergency':
-    'At least {threshold} institutions took part and proved it. The patient’s list says that you asked and who vouched.',
+    'At least {threshold} institutions took part and proved it. The patient’s list says that you asked, and from when you could read it.',
   'doctor.opened.line':
     'At least {threshold} institutions took part and proved it. The patient sees your name, and which records.',
   'doctor.opened.block': 'Block {height}',
@@ -197,6 +197,9 @@ export const words = {
   'doctor.emergency.lead': 'For a patient who can not be asked. It is never silent.',
   'doctor.emergency.one': 'You give a reason, and confirm that it is you.',
   'doctor.emergency.two': 'An administrator of your institution vouches within an hour.',
+  'doctor.emergency.behind': 'This summary may be out of date',
+  'doctor.emergency.behind.text':
+    'It has not been able to follow the record since the patient last signed in. Allergies and medicines entered after the date below are missing: ask the patient’s doctor.',
   'doctor.emergency.three': 'The patient is told at once. The access ends by itself.',
   'doctor.emergency.four': 'Somebody who had no part in it reviews it.',
   'doctor.emergency.form': 'Ask for access',

@@ -39,6 +39,8 @@ export const words: Translation<typeof en> = {
   'entry.note': 'ملاحظة',
   'entry.save': 'حفظ',
   'entry.done': 'هو الآن في السجل',
+  'entry.missed': 'لم يصل إلى ملخص الطوارئ بعد',
+  'entry.missed.text': 'يصل إليه عند الدخول التالي لصاحب السجل. إن كان مهما في الطوارئ فاطلب ذلك قريبا.',
   'entry.back': 'العودة إلى السجل',
   'entry.strike': 'شطب',
   'entry.strike.title': 'شطب هذا البند؟',

@@ -37,6 +37,9 @@ export const words = {
   'entry.note': 'Remark',
   'entry.save': 'Save',
   'entry.done': 'It is in the record',
+  'entry.missed': 'It is not in the emergency summary yet',
+  'entry.missed.text':
+    'It gets there when the patient signs in next. If it matters in an emergency, ask them to do so soon.',
   'entry.back': 'Back to the record',
   'entry.strike': 'Strike out',
   'entry.strike.title': 'Strike out this entry?',

@@ -68,8 +68,9 @@ export const importWords = {
   'patient.import.undoing': 'جار سحب ما خزنه هذا الاستيراد',
   'patient.import.undone': 'ما خزنه هذا الاستيراد لم يعد في سجلك. ما كان قبله موجود من جديد.',
   'patient.import.ask.zone': 'في أي منطقة زمنية كُتبت هذه الأوقات؟',
-  'patient.import.ask.zone.hint': 'مكان مثل Europe/Berlin أو فرق مثل +01:00',
-  'patient.import.wrong.zone': 'اكتب مكانا مثل Europe/Berlin أو فرقا مثل +01:00',
+  'patient.import.ask.zone.hint':
+    'مدينة كبيرة لها التوقيت نفسه بحروف لاتينية، مثل Cairo أو Riyadh، أو فرق مثل ⁦+03:00⁩',
+  'patient.import.wrong.zone': 'هذا المكان غير معروف هنا. جرّب عاصمة البلد بحروف لاتينية، أو فرقا مثل ⁦+03:00⁩',
   'patient.import.ask.order': 'ما الذي يأتي أولا في هذه التواريخ؟',
   'patient.import.ask.order.day': 'اليوم: 03/04 هو 3 أبريل',
   'patient.import.ask.order.month': 'الشهر: 03/04 هو 4 مارس',

@@ -43,7 +43,7 @@ export const sharingWords: Translation<typeof en> = {
   'patient.line.records': 'السجلات',
   'patient.line.sure': 'مدى اليقين',
   'patient.line.block': 'الكتلة',
-  'patient.line.record': 'افتح السجل {number}',
+  'patient.line.others': 'سجلات أخرى مُحيت بعد ذلك أو لا تُعرض هنا: {count}',
   'patient.line.proof': 'التفاصيل: الإثبات',
   'patient.line.transaction': 'المعاملة',
   'patient.line.signed': 'بتوقيع',
@@ -105,13 +105,17 @@ export const sharingWords: Translation<typeof en> = {
   'patient.emergency.lead':
     'حين لا يمكن سؤالك: يستطيع طبيب فتح ملخص الطوارئ مع شخص ثان يشهد. فقط إن أردت ذلك.',
   'patient.emergency.state': 'اختيارك',
+  'patient.emergency.behind': 'المدخلات الجديدة لا تصل إلى ملخص الطوارئ',
+  'patient.emergency.behind.text':
+    'جُدّدت مفاتيحك، كما يحدث كلما انتهت مشاركة أو رعاية طبيب. أعدّ الوصول الطارئ من جديد؛ وما دام وصول طارئ منتظرا أو مفتوحا فلا يمكن ذلك إلا بعد انتهائه.',
   'patient.emergency.on':
     'الوصول الطارئ معدّ منذ {date}: تستطيع {threshold} من {total} مؤسسات معا فتح ملخص الطوارئ، ولا واحدة وحدها.',
   'patient.emergency.off': 'الوصول الطارئ غير معدّ. لا يستطيع أحد فتح شيء دونك أو دون طبيب معالج.',
   'patient.emergency.what':
     'ما يُفتح: فئة «ملخص الطوارئ» وحدها. المدة: 72 ساعة على الأكثر. ما يتبع: سطر في قائمتك، ومراجعة من مدقق.',
   'patient.emergency.summary': 'ما سيقرؤه الطبيب',
-  'patient.emergency.summary.text': 'يُكتب من جديد كلما تغير شيء فيه. ما ينقص هنا مكانه سجلك.',
+  'patient.emergency.summary.text':
+    'يُكتب من جديد كلما تغير شيء فيه. وبعد انتهاء مشاركة ينتظر ذلك دخولك التالي.',
   'patient.emergency.prepare': 'أعدّ الوصول الطارئ',
   'patient.emergency.renew': 'أعدّه من جديد',
   'patient.emergency.take': 'استرجعه',

@@ -48,7 +48,7 @@ export const words = {
   'patient.act.grant.refuse': '{name} refused a request',
   'patient.act.grant.create': '{name} shared with {subject}',
   'patient.act.grant.revoke': '{name} took a share back',
-  'patient.act.keyring.update': '{name} renewed who can open your record',
+  'patient.act.keyring.update': '{name} renewed the keys of your record, a routine step',
   'patient.act.assignment.request': '{name} asked for the care by {subject}',
   'patient.act.assignment.create': '{name} proposed {subject} as your doctor',
   'patient.act.assignment.accept': '{name} accepted {subject} as doctor',
@@ -58,7 +58,8 @@ export const words = {
   'patient.act.emergency.share': '{name} prepared emergency access',
   'patient.act.emergency.unshare': '{name} took emergency access back',
   'patient.act.emergency.request': '{name} asked for emergency access',
-  'patient.act.emergency.countersign': '{subject} could read your emergency summary from then on',
+  'patient.act.emergency.countersign':
+    '{name} vouched: from then on {subject} could read your emergency summary',
   'patient.act.emergency.end': '{name} ended an emergency access',
   'patient.act.emergency.review': '{name} reviewed an emergency access',
   'patient.act.person.register': '{name} applied for the account',

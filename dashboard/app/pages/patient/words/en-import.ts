@@ -68,8 +68,10 @@ export const importWords = {
   'patient.import.undone':
     'What this import stored is gone from your record. What was there before is there again.',
   'patient.import.ask.zone': 'In which time zone were these times written?',
-  'patient.import.ask.zone.hint': 'A place such as Europe/Berlin, or an offset such as +01:00',
-  'patient.import.wrong.zone': 'Write a place such as Europe/Berlin, or an offset such as +01:00',
+  'patient.import.ask.zone.hint':
+    'A large city with the same time, such as London or New York, or an offset such as +01:00',
+  'patient.import.wrong.zone':
+    'This place is not known here. Try the capital of the country, or an offset such as +01:00',
   'patient.import.ask.order': 'In these dates, what comes first?',
   'patient.import.ask.order.day': 'The day: 03/04 is 3 April',
   'patient.import.ask.order.month': 'The month: 03/04 is 4 March',

@@ -38,7 +38,7 @@ export const sharingWords = {
   'patient.line.records': 'Records',
   'patient.line.sure': 'How sure this is',
   'patient.line.block': 'Block',
-  'patient.line.record': 'Open record {number}',
+  'patient.line.others': 'Others, erased since or not listed here: {count}',
   'patient.line.proof': 'Details: the proof',
   'patient.line.transaction': 'Transaction',
   'patient.line.signed': 'Signed by',
@@ -103,6 +103,9 @@ export const sharingWords = {
   'patient.emergency.lead':
     'When you can not be asked: a doctor can open your emergency summary, with a second person who vouches. Only if you want that.',
   'patient.emergency.state': 'Your choice',
+  'patient.emergency.behind': 'New entries do not get into your emergency summary',
+  'patient.emergency.behind.text':
+    'Your keys were renewed, as they are whenever a share or a doctor’s care ends. Press “Prepare it anew”; while an emergency access waits or is open, that is possible only after its end.',
   'patient.emergency.on':
     'Emergency access is prepared since {date}: {threshold} of {total} institutions together can open the emergency summary, none alone.',
   'patient.emergency.off':
@@ -111,7 +114,7 @@ export const sharingWords = {
     'What would be opened: the category “Emergency summary” alone. How long: at most 72 hours. What follows: you get a line in your list, and an auditor reviews it.',
   'patient.emergency.summary': 'What a doctor would read',
   'patient.emergency.summary.text':
-    'It is written anew when something in it changes. What is missing here belongs into your record.',
+    'It is written anew when something in it changes. After a share has ended, that waits until you sign in again.',
   'patient.emergency.prepare': 'Prepare emergency access',
   'patient.emergency.renew': 'Prepare it anew',
   'patient.emergency.take': 'Take it back',

@@ -146,7 +146,7 @@ export const words: Translation<typeof en> = {
     'الكلمات الكاملة يُعثر عليها في كل السجل. أما الكلمات المشابهة فتؤخذ من جزء منه فقط: جرّب الكلمة كاملة.',
   'record.unshared': 'ليس في المشاركة شيء عن: {names}. هذا لا يعني عدم وجود شيء: اسأل.',
   'record.origin.sensed': 'قاسه جهاز',
-  'record.origin.entered': 'أُدخل يدويا',
+  'record.origin.entered': 'مُدخل يدويا أو مستورد',
   'record.holds': 'أهم المعلومات الطبية',
   'record.latest': 'أحدث العلامات الحيوية',
   'record.latest.empty': 'لا قياسات في الشهرين الأخيرين',

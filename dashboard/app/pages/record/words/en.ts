@@ -71,7 +71,7 @@ export const words = {
   'record.series.whole': 'The whole time',
   'record.series.empty': 'No measurements in this time',
   'record.series.empty.text': 'Choose a longer time, or add a reading.',
-  'record.series.counts': '{sensed} measured by devices, {entered} typed in.',
+  'record.series.counts': '{sensed} measured by devices, {entered} typed in or imported.',
   'record.series.doubted': {
     one: 'The device itself doubted {count} of them.',
     other: 'The device itself doubted {count} of them.',
@@ -128,7 +128,7 @@ export const words = {
     'Whole words are found everywhere. Similar words are taken from a part of the record only: try the whole word.',
   'record.unshared': 'The share has nothing on: {names}. That does not mean that there is nothing: ask.',
   'record.origin.sensed': 'measured by a device',
-  'record.origin.entered': 'typed in',
+  'record.origin.entered': 'typed in or imported',
   'record.holds': 'Key information',
   'record.latest': 'Latest vital signs',
   'record.latest.empty': 'No measurements in the last two months',
