@@ -1,6 +1,8 @@
 import { loadavg } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Browser, Locator } from 'playwright-core';
 import { utf8 } from '#crypto';
+import { ClientError } from '#node/client';
 import type { UploadRecord } from '#node/client';
 import { accountsOf } from '../../scripts/devnet/scenario/accounts.ts';
 import { Cast } from '../../scripts/devnet/scenario/cast.ts';
@@ -14,12 +16,12 @@ import { launchChromium } from '../e2e/chromium.ts';
  * The first pages of a doctor with many patients and of a patient with a long record, in Chromium, after they have signed in:
  *
  *   npm run devnet -- up --scenario clinic --detach
- *   node tests/bench/first-page.ts [patients, default 190] [records, default 5000] [data directory of the devnet]
+ *   node tests/bench/first-page.ts [patients, default 200] [records, default 5000] [data directory of the devnet]
  *
  * It admits the patients and writes the records first, some minutes, unless it has done so on this network. Each person comes on
  * two devices, twice on each; on the first nothing was ever shown before.
  */
-const PATIENTS = Number(process.argv[2] ?? 190);
+const PATIENTS = Number(process.argv[2] ?? 200);
 const RECORDS = Number(process.argv[3] ?? 5000);
 const DATA = process.argv[4] ?? '.devnet';
 const AT_ONCE = 12;
@@ -31,6 +33,17 @@ const PATIENT = 'luna-mccullough';
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 const { plan } = requireState(DATA);
 const cast = new Cast(DATA, plan);
+
+/** A node takes only so many applications from one address at a time. */
+async function inTurn(ask: () => Promise<unknown>): Promise<void> {
+  try {
+    await ask();
+  } catch (error) {
+    if (!(error instanceof ClientError) || error.api?.code !== 'rate-limited') throw error;
+    await delay(Number(error.api.facts?.['retryAfterMs'] ?? 1_000));
+    await inTurn(ask);
+  }
+}
 
 async function admit(number: number): Promise<void> {
   const account = `first-page-${number}`;
@@ -44,7 +57,8 @@ async function admit(number: number): Promise<void> {
   await cast.begin(account, 'north');
   const [client, office] = [cast.client(account), cast.client('north-admin-1')];
   const [patient, doctor] = [client.keys.id, cast.id(DOCTOR)];
-  await client.people.register({ role: 'patient', home: cast.nodeId('north'), profile: profileOf(person) });
+  const application = { role: 'patient', home: cast.nodeId('north'), profile: profileOf(person) } as const;
+  await inTurn(() => client.people.register(application));
   await office.people.approve(patient);
   await office.care.assign(patient, doctor);
   await client.care.acceptAssignment(doctor);

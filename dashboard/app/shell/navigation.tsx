@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { PersonRole } from '#consensus/ledger';
 import { ALL_ROUTES } from '../router/all-routes.ts';
 import { path } from '../router/location.ts';
-import { waiting } from '../state/waiting.ts';
+import { waiting, waitingCount } from '../state/waiting.ts';
 import { t } from '../words/translate.ts';
 
 /**
@@ -30,22 +30,27 @@ export function Navigation({ role, isActive }: { role: PersonRole; isActive: boo
         onClick={() => setOpenAt(isOpen ? '' : here)}
       >
         {t('shell.menu')}
+        <Count count={waitingCount()} />
       </button>
       <ul>
         {entries.map(({ to, label }) => (
           <li key={to}>
             <a href={to} aria-current={isHere(to) ? 'page' : undefined} onClick={() => setOpenAt('')}>
               {t(label)}
-              {waiting.value[to] ? (
-                <span class="count">
-                  <span aria-hidden="true">{waiting.value[to]}</span>
-                  <span class="hidden">{t('shell.waiting', { count: waiting.value[to] ?? 0 })}</span>
-                </span>
-              ) : null}
+              <Count count={waiting.value[to] ?? 0} />
             </a>
           </li>
         ))}
       </ul>
     </nav>
+  );
+}
+
+function Count({ count }: { count: number }) {
+  return count === 0 ? null : (
+    <span class="count">
+      <span aria-hidden="true">{count}</span>
+      <span class="hidden">{t('shell.waiting', { count })}</span>
+    </span>
   );
 }

@@ -136,7 +136,7 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
         <Time atMs={line.requestedAtMs} />
         {line.expiresAtMs === null ? null : (
           <span>
-            {t('doctor.granted.until')} <Time atMs={line.expiresAtMs} />
+            {t('doctor.granted.until')} <Time atMs={line.endedAtMs || line.expiresAtMs} />
           </span>
         )}
         {line.verdict === 'justified' || line.verdict === 'not-justified' ? (

@@ -20,7 +20,9 @@ const PHASES = { waiting: 'busy', open: 'halt', lapsed: 'plain', over: 'plain' }
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
 const HOUR_MS = 3_600_000;
 
-/** Emergency accesses, newest first, with what the reader may do about each. Words: section `administrator`. */
+const isUrgent = ({ phase }: Line): boolean => phase === 'waiting' || phase === 'open';
+
+/** Emergency accesses, what waits or is open first and then the newest, with what the reader may do about each. Words: section `administrator`. */
 export function EmergencyList(props: {
   lines: readonly Line[];
   action: 'administrator.emergency-act' | 'auditor.review';
@@ -39,7 +41,7 @@ export function EmergencyList(props: {
     <>
       <Agreed height={height} />
       <div class="stack">
-        {lines.map((line) => (
+        {[...lines.filter(isUrgent), ...lines.filter((line) => !isUrgent(line))].map((line) => (
           <One key={line.id} line={line} onAsk={(what) => ask({ line, act: what })} />
         ))}
       </div>

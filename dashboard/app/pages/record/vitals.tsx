@@ -12,6 +12,10 @@ import { SparkLine } from './spark-line.tsx';
 /** A device's clock may be so far ahead without being wrong. */
 const CLOCK_SKEW_MS = 120_000;
 
+/** Each in the same place for every reader and patient: pressure, pulse, breathing, oxygen, temperature, weight; then the others. */
+const ORDER = ['85354-9', '8867-4', '9279-1', '2708-6', '8310-5', '29463-7'];
+const placeOf = ({ code }: VitalView): number => (ORDER.includes(code) ? ORDER.indexOf(code) : ORDER.length);
+
 /** `base`: where the series are. */
 export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: string }) {
   return (
@@ -24,9 +28,11 @@ export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: s
         </Empty>
       ) : (
         <div class="vitals">
-          {vitals.map((vital) => (
-            <Vital key={vital.code} vital={vital} base={base} />
-          ))}
+          {vitals
+            .toSorted((a, b) => placeOf(a) - placeOf(b))
+            .map((vital) => (
+              <Vital key={vital.code} vital={vital} base={base} />
+            ))}
         </div>
       )}
       {vitals.length < 2 ? null : (
