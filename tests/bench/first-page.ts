@@ -1,6 +1,6 @@
 import { loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Browser, Locator } from 'playwright-core';
+import type { Browser } from 'playwright-core';
 import { utf8 } from '#crypto';
 import { ClientError } from '#node/client';
 import type { UploadRecord } from '#node/client';
@@ -98,13 +98,18 @@ async function fill(): Promise<void> {
 
 interface Visitor {
   readonly account: string;
+  readonly title: string;
   /** What the page is for. */
   readonly shows: RegExp;
   /** Stands there until all has been looked through. */
   readonly until: string;
 }
 
-async function visit(browser: Browser, { account, shows, until }: Visitor, device: number): Promise<void> {
+async function visit(
+  browser: Browser,
+  { account, title, shows, until }: Visitor,
+  device: number,
+): Promise<void> {
   const one = accountsOf(plan, 'clinic').find(({ name }) => name === account);
   if (one === undefined) throw new Error(`no ${account} on this network`);
   const context = await browser.newContext({ baseURL: one.url, locale: 'en-GB' });
@@ -116,13 +121,21 @@ async function visit(browser: Browser, { account, shows, until }: Visitor, devic
     await page.getByRole('button', { name: 'Sign in', exact: true }).click();
     await page.waitForURL(`**/${one.role}`, { waitUntil: 'commit' });
     const sinceMs = performance.now();
-    const after = async (what: Locator, state: 'visible' | 'detached' = 'visible'): Promise<string> => {
-      await what.first().waitFor({ timeout: WAIT_MS, state });
+    // A locator looks again only each half second.
+    const after = async (text: string, isThere = true): Promise<string> => {
+      await page.waitForFunction(
+        ([source, wanted]) =>
+          new RegExp(source, 'i').test(document.querySelector('main:has(h1)')?.textContent ?? '') === wanted,
+        [text, isThere] as const,
+        { timeout: WAIT_MS, polling: 50 },
+      );
       return ((performance.now() - sinceMs) / 1000).toFixed(1);
     };
-    const main = page.locator('main');
-    const [heading, names] = [await after(main.locator('h1')), await after(main.getByText(shows))];
-    const whole = await after(main.getByText(until), 'detached');
+    const [heading, names, whole] = [
+      await after(title),
+      await after(shows.source),
+      await after(until, false),
+    ];
     print(
       `${account}, device ${device}, ${time} visit: heading ${heading}, names ${names}, whole ${whole} s`,
     );
@@ -137,8 +150,8 @@ await fill();
 print(`load ${loadavg()[0]?.toFixed(1)}`);
 const browser = await launchChromium();
 for (const visitor of [
-  { account: DOCTOR, shows: /family\d+/i, until: 'Looking for what is new' },
-  { account: PATIENT, shows: /mccullough/i, until: 'still being read' },
+  { account: DOCTOR, title: 'Your work', shows: /family\d+/i, until: 'Looking for what is new' },
+  { account: PATIENT, title: 'Your health record', shows: /mccullough/i, until: 'still being read' },
 ])
   for (const device of [1, 2]) await visit(browser, visitor, device);
 await browser.close();

@@ -58,6 +58,32 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
     await press(say('shell.sign-out'));
   });
 
+  it('an approval of a namesake is signed twice, and the office is told that no name finds her', async () => {
+    const world = clinic();
+    await apply(world, `${account}-too`);
+    await keyboardOf(await world.inEnglish(null)).press(say('shell.sign-out'));
+    const desk = await world.inEnglish('north-admin-1');
+    const { press, choose, hear } = keyboardOf(desk);
+    await arrive(desk, '/administrator/approvals');
+    const links = desk.getByRole('link', { name: 'SOMMER, Jule' });
+    await links.nth(1).waitFor();
+    const [first = '', second = ''] = await links.evaluateAll((all) =>
+      all.map((a) => a.getAttribute('href') ?? ''),
+    );
+    for (const path of [first, second]) {
+      await arrive(desk, path);
+      await choose(say('administrator.decide.approve'));
+      await press(say('administrator.decide.submit'));
+      if (path === second) {
+        await hear(say('administrator.decide.namesake'));
+        await press(say('administrator.decide.submit'));
+      }
+      await hear(say('design.commit.agreed'));
+    }
+    await arrive(desk, second.replace('approvals', 'people'));
+    await desk.getByText(say('administrator.person.unfindable')).waitFor();
+  });
+
   it('and the way of who lost everything, from the office and back to it', () => recover(clinic()));
 }
 

@@ -15,9 +15,11 @@ import { PendingLines } from './pending-lines.tsx';
 import { RecoveryWarning } from './recovery-warning.tsx';
 import { watchPrinting } from './print-report.ts';
 
-/** The first page goes before the counts of the menu, for so many looks at most. */
-const LOOK_MS = 500;
-const LOOKS_MAX = 10;
+/** The first page goes before the counts of the menu, for so many looks at most: with 200 patients they would hold it up for seconds. */
+const LOOK_MS = 250;
+const LOOKS_MAX = 60;
+/** Before its first question a page is quiet too, while its scripts come. */
+const QUIET_LOOKS = 3;
 
 /** The node says that the session is over: blurred at once, and the worker wipes the keys. */
 function endSession(isClosed: boolean): void {
@@ -55,11 +57,12 @@ export function Shell() {
   useEffect(() => {
     if (person === undefined) return;
     refollowNetwork();
-    let looks = 0;
+    let [looks, quiet] = [0, 0];
     const timer = setInterval(() => {
-      if (isAsking() && ++looks < LOOKS_MAX) return;
+      quiet = isAsking() ? 0 : quiet + 1;
+      if (quiet < QUIET_LOOKS && ++looks < LOOKS_MAX) return;
       clearInterval(timer);
-      void import('../state/follow-waiting.ts');
+      void import('../state/follow-waiting.ts').then(({ followWaiting }) => followWaiting());
     }, LOOK_MS);
     return () => clearInterval(timer);
   }, [person]);

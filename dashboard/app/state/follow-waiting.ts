@@ -32,16 +32,24 @@ export async function count(): Promise<void> {
     void import('./notify.ts').then(({ notify }) => notify());
 }
 
-/** Counts after every block, for as long as somebody is signed in and the page is open. */
 let timer = 0;
-const soon = (): void => {
+let isFollowed = false;
+
+function soon(): void {
   window.clearTimeout(timer);
   timer = window.setTimeout(() => void count(), CALM_MS);
-};
-blocks.subscribe(soon);
-advised.subscribe(soon);
-document.addEventListener('visibilitychange', soon);
-session.subscribe(({ kind }) => {
-  if (kind === 'signed-in') void count();
-  else if (kind === 'signed-out') waiting.value = {};
-});
+}
+
+/** Counts after every block, for as long as the page is open. Not on loading: this script comes with the first page. */
+export function followWaiting(): void {
+  void count();
+  if (isFollowed) return;
+  isFollowed = true;
+  blocks.subscribe(soon);
+  advised.subscribe(soon);
+  document.addEventListener('visibilitychange', soon);
+  session.subscribe(({ kind }) => {
+    if (kind === 'signed-out') waiting.value = {};
+    else soon();
+  });
+}

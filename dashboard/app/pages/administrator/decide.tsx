@@ -124,12 +124,17 @@ function Application(props: VoiceProps) {
  * Only an approval can make a patient one who is found by name, so it asks first where nobody has. What comes of that has to
  * be read before it is signed: another registration, or that nobody could be asked.
  */
-async function beforeApproval(look: Look): Promise<{ identifiers?: Uint8Array[]; warning?: string }> {
-  if (look.hasFailed) return {};
-  const found = look.found ?? (await look.ask());
+async function beforeApproval(
+  look: Look,
+  home: string,
+): Promise<{ identifiers?: Uint8Array[]; warning?: string }> {
+  const found = look.hasFailed ? undefined : (look.found ?? (await look.ask()));
   if (found === undefined) return { warning: t('administrator.decide.unasked') };
-  const isNews = found !== look.found && found.matches.length > 0;
-  return isNews ? { warning: t('administrator.decide.twice') } : { identifiers: found.identifiers };
+  const { matches, identifiers } = found;
+  // An institution has each identity once: a namesake can only be approved without it.
+  if (matches.some(({ institution }) => institution === home))
+    return { warning: t('administrator.decide.namesake') };
+  return { identifiers, ...(matches.length === 0 ? {} : { warning: t('administrator.decide.twice') }) };
 }
 
 function Voice({ detail, look, onDecided }: VoiceProps & { look: Look | undefined }) {
@@ -152,8 +157,9 @@ function Voice({ detail, look, onDecided }: VoiceProps & { look: Look | undefine
     setProblems(found);
     if (found.length > 0 || choice === undefined) return;
     const { warning, ...known } =
-      choice === 'approve' && look !== undefined ? await beforeApproval(look) : {};
-    if (warning !== undefined) return setProblems([{ field: 'choice', text: warning }]);
+      choice === 'approve' && look !== undefined ? await beforeApproval(look, detail.home) : {};
+    if (warning !== undefined && !problems.some(({ text }) => text === warning))
+      return setProblems([{ field: 'choice', text: warning }]);
     const done = await act.run({ id: detail.id, decision: choice, reason, ...known });
     if (done !== undefined) onDecided({ ...done, choice });
   };

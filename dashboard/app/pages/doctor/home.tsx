@@ -38,7 +38,7 @@ export function Page() {
                 <p class="soft">{t('doctor.home.unopened')}</p>
               </>
             )}
-            {view.isLooking ? null : <ProofLine {...view.proof} />}
+            {view.isLooking || view.proof === null ? null : <ProofLine {...view.proof} />}
           </>
         )}
       </Ready>
@@ -55,7 +55,9 @@ function Waiting({ view }: { view: DoctorHome }) {
   return (
     <Panel title={t('doctor.home.waiting')}>
       {messages + answers + requests + shared + emergencies + sealed + recovered === 0 ? (
-        <p class="soft">{t(isCounted() ? 'doctor.home.waiting.none' : 'design.loading')}</p>
+        <p class="soft">
+          {t(isCounted() && view.proof !== null ? 'doctor.home.waiting.none' : 'design.loading')}
+        </p>
       ) : null}
       <ul class="numbered">
         {sealed === 0 ? null : (

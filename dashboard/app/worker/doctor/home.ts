@@ -18,12 +18,19 @@ export interface DoctorHome {
   shared: number;
   /** Grants that she gave and that run. */
   emergencies: number;
-  proof: ProofView;
+  /** Null until those three are counted. */
+  proof: ProofView | null;
 }
 
-/** Who waits for her is there first: with hundreds of patients it takes longer to say what is new of each. */
+const UNCOUNTED = { requests: 0, shared: 0, emergencies: 0, proof: null };
+
+/** The last list and who waits for her are there first: with hundreds of patients it takes longer to say what is new of each. */
 export async function home(context: WorkerContext): Promise<DoctorHome> {
-  const [waiting, last] = await Promise.all([waitingFor(context), lastWorkList(context.signedIn().client)]);
+  const kept = lastWorkList(context.signedIn().client).then((work) => {
+    if (work !== undefined) context.part({ ...UNCOUNTED, work, isLooking: true });
+    return work;
+  });
+  const [waiting, last] = await Promise.all([waitingFor(context), kept]);
   const show = (work: WorkLine[] | null): void => context.part({ ...waiting, work, isLooking: true });
   show(last ?? null);
   const work = await workList(context, last, show);

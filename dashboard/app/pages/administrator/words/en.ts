@@ -112,6 +112,8 @@ export const words = {
     'You can decide without it. This registration will then not be found by name and birth date later.',
   'administrator.decide.twice':
     'Somebody with this name and date of birth is registered already: see above. Sign again only if this is another person.',
+  'administrator.decide.namesake':
+    'Your institution has a patient of this name and date of birth already: see above. Sign again only if this is another person. Only their card will find them: the name leads to the other.',
   'administrator.decide.unasked':
     'The other institutions could not be asked about this person. If you sign again now, no doctor will find them by name, not even in an emergency. Better: “Look for other registrations” later, and approve then.',
   'administrator.moves.title': 'Patients who move',
@@ -182,7 +184,7 @@ export const words = {
   'administrator.person.self': 'This is you',
   'administrator.person.unfindable': 'Doctors do not find this patient by name',
   'administrator.person.unfindable.text':
-    'The other institutions were not asked at the approval, and that can not be made up for. Tell them to carry their card: they print it under “My account”.',
+    'They were approved while the institutions could not be asked, or as a namesake of another patient. That can not be changed. Tell them to carry their card: they print it under “My account”.',
   'administrator.person.self.text': 'Nobody decides in their own case. Another administrator can.',
   'administrator.standing.title': 'What you can do',
   'administrator.standing.decide': 'Decide about the application',
