@@ -34,6 +34,8 @@ function endSession(isClosed: boolean): void {
 function usePersonCount(): number {
   const now = session.value;
   const last = useRef<{ id: string | undefined; count: number }>({ id: undefined, count: 0 });
+  // No page of hers is left then, and the next one who applies must keep the page with her recovery code.
+  if (now.kind === 'signed-out') last.current.id = undefined;
   if (now.kind === 'signed-in' && now.person.id !== last.current.id) {
     const isFirst = last.current.id === undefined;
     last.current = { id: now.person.id, count: last.current.count + (isFirst ? 0 : 1) };

@@ -137,6 +137,7 @@ export const WRITES: readonly Page[] = [
   ['then', 'contact.send', { person: '$dora', text: 'Good morning', answers: '' }, 30, 120],
   ['then', 'patient.share', SHARE, 50, 270],
   ['then', 'patient.revoke', { grant: '$grant' }, 30, 140],
+  ['then', 'patient.renew-summary', NONE, 40, 250],
   ['then', 'patient.emergency-out', NONE, 10, 70],
   ['dora', 'doctor.add-note', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 130],
   ['then', 'doctor.delegate', { ...HERS, ...SHARE }, 70, 5_800],

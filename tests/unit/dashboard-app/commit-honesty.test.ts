@@ -102,12 +102,13 @@ const FORMS: Record<Written, [file: string, says: Says]> &
 };
 
 /**
- * Not a form: lines that the ledger gets because something was read, and what is said to the worker alone.
+ * Not a form: lines that the ledger gets because something was read, upkeep, and what is said to the worker alone.
  */
 const NO_FORMS: CallName[] = [
   'doctor.printed',
   'doctor.send-lines',
   'patient.pause-upload',
+  'patient.renew-summary',
   'contact.mark-read',
   'draft.drop',
   'draft.drop-all',

@@ -131,7 +131,9 @@ it('a doctor’s home says first who waits, and on the next visit shows her list
     [undefined, true],
     [1, false],
   ]);
+  // Before what waits is counted, and with it.
   const whole = [
+    [1, true],
     [1, true],
     [1, false],
   ];

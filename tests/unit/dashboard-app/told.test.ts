@@ -70,9 +70,8 @@ it('after the patient has taken a share back, her doctor’s entries still reach
     expiresAtMs: network.timeMs + 86_400_000,
   });
   await patientCalls['patient.revoke'](her, { grant: toHex(grant) });
-  await expect
-    .poll(async () => (await maria.emergencies.deposit(patient))?.height)
-    .toBeGreaterThan(deposit!.height);
+  await patientCalls['patient.renew-summary'](her, undefined);
+  expect((await maria.emergencies.deposit(patient))?.height).toBeGreaterThan(deposit!.height);
   await alice.care.renewKeys(patient);
   const doctor = contextOf(alice, 'doctor');
   expect(await entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) })).toBe(false);

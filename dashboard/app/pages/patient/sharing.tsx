@@ -2,6 +2,7 @@ import '../record/record.css';
 import { Button, Empty, Link, Agreed, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { waiting } from '../../state/waiting.ts';
+import { call } from '../../worker/call.ts';
 import type { GrantLine } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../words/dates.ts';
 import { categoryNames, purposeName } from '../../words/clinical/names.ts';
@@ -19,7 +20,11 @@ import { EmergencyNotice } from './home.tsx';
 export function Page() {
   const state = useCall('patient.grants', undefined);
   const unread = useUnread();
-  const { asked, ask, height, changed, ...answer } = useQuestion<GrantLine>(state.reload);
+  const { asked, ask, height, changed, ...answer } = useQuestion<GrantLine>(() => {
+    state.reload();
+    // Taking back does not wait for it; what fails is made up for on her home.
+    void call('patient.renew-summary', undefined).catch(() => undefined);
+  });
   const actions = (
     <Link to="/patient/sharing/new" kind="primary">
       {t('patient.sharing.new')}

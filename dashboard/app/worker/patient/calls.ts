@@ -47,6 +47,7 @@ export const patientCalls = {
   'patient.emergency-summary': lazy(async () => (await import('./care.ts')).summary),
   'patient.emergency': lazy(async () => (await import('./care.ts')).emergency),
   'patient.emergency-in': lazy(async () => (await import('./care.ts')).optIn),
+  'patient.renew-summary': lazy(async () => (await import('./care.ts')).renewSummary),
   'patient.emergency-out': lazy(async () => (await import('./care.ts')).optOut),
   'patient.emergency-review': lazy(async () => (await import('./care.ts')).reviewEmergency),
   'patient.emergency-end': lazy(async () => (await import('./care.ts')).endEmergency),

@@ -10,7 +10,7 @@ import { timeAt } from '../block-times.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
 import { summaryOnRecord, writeEmergencySummary } from './emergency-summary.ts';
-import { keepSummary } from '../record/keep-summary.ts';
+import { keep, keepSummary } from '../record/keep-summary.ts';
 import { isSummaryBehind } from '../record/summary-reach.ts';
 import { selfOf } from '../self.ts';
 
@@ -161,6 +161,9 @@ export async function optIn(context: WorkerContext): Promise<{ height: number }>
   const { height } = await client.emergencies.optIn({ patient }, options);
   return { height };
 }
+
+/** After a share has ended her keys are renewed, and only she can lay the new ones down for an emergency. */
+export const renewSummary = (context: WorkerContext): Promise<void> => keep(selfOf(context));
 
 export async function optOut(context: WorkerContext): Promise<{ height: number }> {
   const { client, patient, options } = selfOf(context);

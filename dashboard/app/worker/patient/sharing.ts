@@ -7,7 +7,6 @@ import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
 import { grantOnRecord } from '../record/consent.ts';
 import type { ShareInput } from '../record/consent.ts';
 import type { WorkerContext } from '../context.ts';
-import { keepSummary } from '../record/keep-summary.ts';
 import { requestToMe } from '../request.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
@@ -76,11 +75,7 @@ export async function share(
 }
 
 export async function revoke(context: WorkerContext, input: { grant: string }): Promise<{ height: number }> {
-  const self = selfOf(context);
-  const done = await revokeShare(self, input.grant);
-  // Her keys are renewed for it, and while she is here the new ones can be laid down for an emergency.
-  keepSummary(self);
-  return done;
+  return revokeShare(selfOf(context), input.grant);
 }
 
 /** The newest requests to see something, answered ones too, and those that went to her doctors. */
