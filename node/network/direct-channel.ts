@@ -9,6 +9,10 @@ export const DIRECT_PROTOCOL = '/phr/consensus/1.0.0';
 /** Transactions have a stream and a queue of their own: a flood of them pushes out no vote. */
 export const HANDOVER_PROTOCOL = '/phr/transactions/1.0.0';
 const REOPEN_MS = 200;
+/** Frames are put together until they are so many, or have so many bytes. */
+const TOGETHER_FRAMES = 8;
+const TOGETHER_BYTES = 8 * 1024;
+const NOW = Promise.resolve();
 
 export interface DirectChannelInit {
   readonly libp2p: Libp2p;
@@ -25,6 +29,7 @@ export class DirectChannel {
   readonly #queue: FrameQueue;
   #frames: FrameStream | undefined;
   #pumping = false;
+  #isDue = false;
   #reopenTimer: NodeJS.Timeout | undefined;
 
   constructor(init: DirectChannelInit) {
@@ -38,6 +43,15 @@ export class DirectChannel {
 
   push(frame: Uint8Array): void {
     this.#queue.push(frame);
+    if (this.#queue.length >= TOGETHER_FRAMES || this.#queue.bytes >= TOGETHER_BYTES) return this.#flush();
+    if (this.#isDue) return;
+    this.#isDue = true;
+    // What is said in one go, as a proposal and its prepare, leaves as one.
+    void NOW.then(this.#flush);
+  }
+
+  readonly #flush = (): void => {
+    this.#isDue = false;
     if (this.#frames === undefined || this.#pumping) return this.kick();
     try {
       // Nearly always the stream takes it at once, and nobody has to wait for anything.
@@ -45,7 +59,7 @@ export class DirectChannel {
     } catch {
       this.#reopenLater();
     }
-  }
+  };
 
   /** Starts sending if there is something to send and a connection to send it on. */
   readonly kick = (): void => {
@@ -86,8 +100,7 @@ export class DirectChannel {
 
   /** Sends what waits; false when the stream holds some of it back, and takes no more for now. */
   #post(frames: FrameStream): boolean {
-    for (let frame = this.#queue.shift(); frame !== undefined; frame = this.#queue.shift())
-      if (!frames.post(frame)) return false;
+    while (this.#queue.length > 0) if (!frames.post(this.#queue.take(TOGETHER_BYTES))) return false;
     return true;
   }
 

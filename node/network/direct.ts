@@ -1,4 +1,5 @@
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
+import { equalBytes } from '#crypto';
 import { DirectChannel } from './direct-channel.ts';
 import { FrameStream } from './frame-stream.ts';
 import type { KnownMember, Membership } from './membership.ts';
@@ -98,9 +99,10 @@ export class MemberDirect implements NetworkDirect {
     this.#channel(member).push(bytes);
   }
 
-  broadcast(bytes: Uint8Array): void {
+  broadcast(bytes: Uint8Array, except: readonly NodeId[] = []): void {
     this.#assertSize(bytes);
-    for (const member of this.#membership.others()) this.#channel(member).push(bytes);
+    for (const member of this.#membership.others())
+      if (!except.some((node) => equalBytes(node, member.node))) this.#channel(member).push(bytes);
   }
 
   onMessage(handler: DirectHandler): void {
@@ -138,7 +140,11 @@ export class MemberDirect implements NetworkDirect {
     this.#inbound.get(member.key)?.abort();
     this.#inbound.set(member.key, frames);
     try {
-      await this.#drain(frames, connection);
+      await frames.forEach((bytes) => {
+        // Asked again for every message: a member removed a moment ago is not heard.
+        const still = this.#membership.ofPeer(connection.remotePeer);
+        return still === undefined ? frames.abort() : this.#hand(still, bytes);
+      });
     } catch (error) {
       const code = error instanceof NetworkError ? error.code : 'internal';
       this.#logger.debug({ peer: member.key, error: code }, 'direct-stream-ended');
@@ -148,23 +154,24 @@ export class MemberDirect implements NetworkDirect {
     }
   }
 
-  async #drain(frames: FrameStream, connection: Connection): Promise<void> {
-    for (;;) {
-      // Without a signal, which costs more than a short message: whoever stops aborts every stream.
-      const bytes = frames.take() ?? (await frames.read());
-      // Asked again for every message: a member removed a moment ago is not heard.
-      const member = this.#membership.ofPeer(connection.remotePeer);
-      if (bytes === undefined || member === undefined) return;
-      for (const handler of this.#handlers) {
-        try {
-          const pending = handler(member.node, bytes);
-          if (pending !== undefined) await pending;
-        } catch (error) {
-          const name = error instanceof Error ? error.name : 'unknown';
-          this.#logger.warn({ peer: member.key, error: name }, 'direct-handler-failed');
-        }
+  /** Gives a promise from the first handler on that does. */
+  #hand(member: KnownMember, bytes: Uint8Array, first = 0): Promise<void> | void {
+    for (let at = first; at < this.#handlers.length; at++) {
+      try {
+        const pending = this.#handlers[at]?.(member.node, bytes);
+        if (pending !== undefined)
+          return pending
+            .catch((error: unknown) => this.#failed(member, error))
+            .then(() => this.#hand(member, bytes, at + 1));
+      } catch (error) {
+        this.#failed(member, error);
       }
     }
+  }
+
+  #failed(member: KnownMember, error: unknown): void {
+    const name = error instanceof Error ? error.name : 'unknown';
+    this.#logger.warn({ peer: member.key, error: name }, 'direct-handler-failed');
   }
 
   #assertSize(bytes: Uint8Array): void {

@@ -57,7 +57,8 @@ export class FrameBuffer {
 
   #frameLength(): number | undefined {
     if (this.byteLength < LENGTH_BYTES) return undefined;
-    const bytes = new DataView(this.#bytes.buffer).getUint32(this.#start);
+    let bytes = 0;
+    for (let i = 0; i < LENGTH_BYTES; i++) bytes = bytes * 256 + (this.#bytes[this.#start + i] ?? 0);
     if (bytes <= this.#frameBytesMax) return bytes;
     throw new NetworkError('frame-too-large', { facts: { bytes, bytesMax: this.#frameBytesMax } });
   }
@@ -74,10 +75,15 @@ export class FrameBuffer {
   }
 }
 
-/** The frame around `payload`. */
-export function encodeFrame(payload: Uint8Array): Uint8Array {
-  const frame = Buffer.allocUnsafe(LENGTH_BYTES + payload.byteLength);
-  frame.writeUInt32BE(payload.byteLength);
-  frame.set(payload, LENGTH_BYTES);
-  return frame;
+/** A frame around each payload, one behind the other. */
+export function encodeFrames(payloads: readonly Uint8Array[]): Uint8Array {
+  let at = 0;
+  for (const payload of payloads) at += LENGTH_BYTES + payload.byteLength;
+  const frames = Buffer.allocUnsafe(at);
+  at = 0;
+  for (const payload of payloads) {
+    frames.set(payload, frames.writeUInt32BE(payload.byteLength, at));
+    at += LENGTH_BYTES + payload.byteLength;
+  }
+  return frames;
 }

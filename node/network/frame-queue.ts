@@ -35,6 +35,18 @@ export class FrameQueue {
     }
   }
 
+  /** The oldest frames, up to the one with which they have `bytes`. */
+  take(bytes: number): Uint8Array[] {
+    const taken: Uint8Array[] = [];
+    for (let left = bytes; left > 0;) {
+      const frame = this.shift();
+      if (frame === undefined) break;
+      taken.push(frame);
+      left -= frame.byteLength;
+    }
+    return taken;
+  }
+
   shift(): Uint8Array | undefined {
     const frame = this.#frames[this.#head];
     if (frame === undefined) return undefined;

@@ -1,10 +1,13 @@
 import type { Stream, StreamCloseEvent, StreamMessageEvent } from '@libp2p/interface';
-import { encodeFrame, FrameBuffer } from './frame-buffer.ts';
+import { encodeFrames, FrameBuffer } from './frame-buffer.ts';
 import { NetworkError } from './network-error.ts';
+import { onData } from './short-way.ts';
 
 interface Waiting {
   readonly resolve: (frame: Uint8Array | undefined) => void;
   readonly reject: (error: NetworkError) => void;
+  /** Deals with a frame at once; true when the reader goes on waiting. */
+  readonly takes: ((frame: Uint8Array) => boolean) | undefined;
 }
 
 /**
@@ -25,7 +28,7 @@ export class FrameStream {
     this.#stream = stream;
     this.#buffer = new FrameBuffer(readBytesMax);
     if (isDropped(stream)) this.#failure = new NetworkError('stream-closed');
-    stream.addEventListener('message', this.#onMessage);
+    onData(stream, this.#onData);
     stream.addEventListener('remoteCloseWrite', this.#deliver);
     stream.addEventListener('close', this.#onClose);
   }
@@ -39,12 +42,26 @@ export class FrameStream {
    * The next frame, or undefined when the peer ended its side between two frames.
    * @throws NetworkError `frame-too-large` (the stream is dropped) | `stream-closed` | `aborted` | `timeout`
    */
-  async read(signal?: AbortSignal): Promise<Uint8Array | undefined> {
+  read(signal?: AbortSignal): Promise<Uint8Array | undefined> {
+    return this.#next(signal, undefined);
+  }
+
+  /**
+   * Hands over each frame as it comes, until the peer ends its side. While a promise of `take` is pending, the sender is held back.
+   * @throws NetworkError as `read`
+   */
+  async forEach(take: (frame: Uint8Array) => Promise<void> | void): Promise<void> {
+    const last: { pending?: Promise<void> | void } = {};
+    const takes = (frame: Uint8Array): boolean => (last.pending = take(frame)) === undefined;
+    while ((await this.#next(undefined, takes)) !== undefined) await last.pending;
+  }
+
+  async #next(signal: AbortSignal | undefined, takes: Waiting['takes']): Promise<Uint8Array | undefined> {
     if (signal?.aborted) throw abortCause(signal);
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array | undefined>();
     const onAbort = (): void => signal && reject(abortCause(signal));
     signal?.addEventListener('abort', onAbort, { once: true });
-    this.#waiting = { resolve, reject };
+    this.#waiting = { resolve, reject, takes };
     try {
       this.#deliver();
       if (this.#waiting !== undefined) this.#resume();
@@ -55,24 +72,19 @@ export class FrameStream {
     }
   }
 
-  /** The next frame if it is here already. @throws NetworkError `frame-too-large` */
-  take(): Uint8Array | undefined {
-    return this.#failure === undefined ? this.#buffer.take() : undefined;
-  }
-
   /**
    * Resolves when the frame has left the stream for the muxer: a peer that reads slowly makes the writer wait.
    * @throws NetworkError `stream-closed` | `aborted` | `timeout`
    */
   async write(payload: Uint8Array, signal: AbortSignal): Promise<void> {
     if (signal.aborted) throw abortCause(signal);
-    if (!this.post(payload)) await this.drained(signal);
+    if (!this.post([payload])) await this.drained(signal);
   }
 
-  /** Sends without waiting; false when the frame has not left the stream yet, see `drained`. @throws NetworkError `stream-closed` */
-  post(payload: Uint8Array): boolean {
+  /** Sends without waiting; false when the frames have not left the stream yet, see `drained`. @throws NetworkError `stream-closed` */
+  post(payloads: readonly Uint8Array[]): boolean {
     try {
-      this.#stream.send(encodeFrame(payload));
+      this.#stream.send(encodeFrames(payloads));
     } catch (error) {
       throw new NetworkError('stream-closed', { cause: error });
     }
@@ -107,10 +119,10 @@ export class FrameStream {
     this.#stream.abort(new Error('dropped'));
   }
 
-  readonly #onMessage = (event: StreamMessageEvent): void => {
+  readonly #onData = (data: StreamMessageEvent['data']): void => {
     if (this.#failure !== undefined) return;
-    if (event.data instanceof Uint8Array) this.#buffer.append(event.data);
-    else for (const chunk of event.data) this.#buffer.append(chunk);
+    if (data instanceof Uint8Array) this.#buffer.append(data);
+    else for (const chunk of data) this.#buffer.append(chunk);
     this.#deliver();
   };
 
@@ -128,7 +140,8 @@ export class FrameStream {
         if (this.#buffer.hasFrame()) this.#pause();
         return;
       }
-      const frame = this.#buffer.take();
+      let frame = this.#buffer.take();
+      while (frame !== undefined && this.#waiting?.takes?.(frame) === true) frame = this.#buffer.take();
       if (frame !== undefined) this.#settle((waiting) => waiting.resolve(frame));
       else if (this.#failure !== undefined) this.#fail(this.#failure);
       else if (this.#isEnded()) this.#end();

@@ -85,8 +85,8 @@ export interface DirectBacklog {
 export interface NetworkDirect {
   /** Queues without waiting; a full queue drops its oldest frames. @throws NetworkError `frame-too-large` */
   send(to: NodeId, bytes: Uint8Array): void;
-  /** `send` to every member but self. */
-  broadcast(bytes: Uint8Array): void;
+  /** `send` to every member but self and these. */
+  broadcast(bytes: Uint8Array, except?: readonly NodeId[]): void;
   /** Whether the member is connected and has said that it speaks this protocol. */
   reaches(node: NodeId): boolean;
   onMessage(handler: DirectHandler): void;

@@ -1,3 +1,4 @@
+import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { MessageStream } from '@libp2p/interface';
 
@@ -13,6 +14,7 @@ type Data = Parameters<MessageStream['send']>[0];
 interface Link extends MessageStream {
   readonly readStatus: string;
   readonly writeStatus: string;
+  onData(data: Data): void;
 }
 
 export interface TcpLink extends Link {
@@ -96,16 +98,37 @@ export function sendShortWay(stream: YamuxStream, muxer: YamuxMuxer, link: Noise
     const frame = Buffer.allocUnsafe(NOISE_LENGTH_BYTES + sealed.length);
     frame.set(sealed, frame.writeUInt16BE(sealed.length));
     stream.sendWindowCapacity -= length;
-    corkForThisTurn(socket);
-    socket.write(frame);
+    writeAtOnce(socket, frame);
     return true;
   };
+}
+
+/** Past the socket's own queue while that is empty, where the system has a descriptor for it: Windows has none. */
+function writeAtOnce(socket: Socket, frame: Buffer): void {
+  const fd = (socket as Socket & { _handle?: { fd?: number } | null })._handle?.fd ?? -1;
+  let done = 0;
+  try {
+    if (fd >= 0 && socket.writableLength === 0 && socket.writable) done = writeSync(fd, frame);
+  } catch {
+    // The system has no room, or the link is broken: the socket finds the same, and deals with it.
+  }
+  if (done === frame.length) return;
+  corkForThisTurn(socket);
+  socket.write(frame.subarray(done));
+}
+
+/** As listening for `message`, but what has not had to wait comes without an event. The stream has no other reader. */
+export function onData(stream: MessageStream, take: (data: Data) => void): void {
+  const link = stream as Link;
+  const queue = link.onData.bind(link);
+  link.onData = (data) => (data.byteLength > 0 && gives(link) ? take(data) : queue(data));
+  stream.addEventListener('message', ({ data }) => take(data));
 }
 
 /** Hands the frames of Noise that come whole from the socket to the muxer. */
 export function receiveShortWay(muxer: YamuxMuxer, link: NoiseLink): void {
   const { stream: tcp, handshake, decoder } = link;
-  const onData = tcp.onData.bind(tcp);
+  const queue = tcp.onData.bind(tcp);
   tcp.onData = (bytes) => {
     let at = 0;
     while (decoder.buffer.length === 0 && muxer.status === 'open' && gives(link) && gives(tcp)) {
@@ -120,7 +143,7 @@ export function receiveShortWay(muxer: YamuxMuxer, link: NoiseLink): void {
       }
       at = to;
     }
-    if (at < bytes.length) onData(bytes.subarray(at));
+    if (at < bytes.length) queue(bytes.subarray(at));
   };
 }
 

@@ -51,6 +51,16 @@ describe('direct messages', () => {
     expect(heard.filter(({ bytes }) => bytes.byteLength === 1 << 20)).toHaveLength(2);
   });
 
+  it('leave out whom a broadcast excepts', async () => {
+    mesh.node(0).network.direct.broadcast(text('some'), [mesh.node(1).id]);
+    mesh.node(0).network.direct.broadcast(text('all'));
+    await until(() => heard.length === 3);
+    const texts = [1, 2].map((index) =>
+      heard.filter(({ at }) => at === index).map(({ bytes }) => textOf(bytes)),
+    );
+    expect(texts).toEqual([['all'], ['some', 'all']]);
+  });
+
   it('above the limit are refused at the sender', () => {
     expect(() => mesh.node(0).network.direct.broadcast(new Uint8Array((1 << 20) + 1))).toThrow(
       expect.objectContaining({ code: 'frame-too-large' }),

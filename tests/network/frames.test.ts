@@ -7,7 +7,7 @@ import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { encodeFrame, FrameBuffer } from '../../node/network/frame-buffer.ts';
+import { encodeFrames, FrameBuffer } from '../../node/network/frame-buffer.ts';
 import { FrameQueue } from '../../node/network/frame-queue.ts';
 import { FrameStream } from '../../node/network/frame-stream.ts';
 import { noiseCrypto } from '../../node/network/noise-cipher.ts';
@@ -20,7 +20,7 @@ const MIB = 1 << 20;
 describe('frame buffer', () => {
   it('finds the frames in bytes that come in pieces of any size', () => {
     const frames = [0, 1, 3, 500, 70_000, 5].map((length) => new Uint8Array(randomBytes(length)));
-    const bytes = Buffer.concat(frames.map(encodeFrame));
+    const bytes = encodeFrames(frames);
     for (const piece of [1, 2, 3, 7, 4096, bytes.length]) {
       const buffer = new FrameBuffer(70_000);
       const found: Uint8Array[] = [];
@@ -42,9 +42,9 @@ describe('frame buffer', () => {
 
   it('gives frames that are not changed by what comes later', () => {
     const buffer = new FrameBuffer(100);
-    buffer.append(encodeFrame(text('first')));
+    buffer.append(encodeFrames([text('first')]));
     const first = buffer.take();
-    buffer.append(encodeFrame(text('other')));
+    buffer.append(encodeFrames([text('other')]));
     buffer.take();
     expect(first).toEqual(text('first'));
   });
@@ -55,6 +55,7 @@ describe('a stream', () => {
     const stream = Object.assign(new EventTarget(), {
       status: 'open',
       writeBufferLength: 0,
+      onData: () => undefined,
       send(bytes: Uint8Array) {
         this.writeBufferLength = bytes.length;
         return false;
@@ -182,13 +183,13 @@ describe('frame stream between two hosts', () => {
   it('tells an end between frames from one within a frame', async () => {
     const whole = await dial();
     const reader = new FrameStream(whole.far, 1000);
-    whole.near.send(encodeFrame(text('last')));
+    whole.near.send(encodeFrames([text('last')]));
     await whole.near.close();
     expect(await reader.read(never)).toEqual(text('last'));
     expect(await reader.read(never)).toBeUndefined();
     const cut = await dial();
     const other = new FrameStream(cut.far, 1000);
-    cut.near.send(encodeFrame(text('last')).subarray(0, 6));
+    cut.near.send(encodeFrames([text('last')]).subarray(0, 6));
     await cut.near.close();
     expect(await failureOf(other.read(never))).toMatchObject({ code: 'stream-closed' });
   });
@@ -196,7 +197,7 @@ describe('frame stream between two hosts', () => {
   it('gives frames that came before a reset, then says that the stream is gone', async () => {
     const { near, far } = await dial();
     const reader = new FrameStream(far, 1000);
-    near.send(encodeFrame(text('one')));
+    near.send(encodeFrames([text('one')]));
     expect(await reader.read(never)).toEqual(text('one'));
     near.abort(new Error('gone'));
     expect(await failureOf(reader.read(never))).toMatchObject({ code: 'stream-closed' });
@@ -264,10 +265,13 @@ describe('thrifty links', () => {
       };
       await send(1);
       const writes = [vi.spyOn(Socket.prototype, '_write'), vi.spyOn(Socket.prototype, '_writev')];
+      const reads = vi.spyOn(Socket.prototype, 'push');
       const error = vi.fn((Kind: typeof RangeError, _this: unknown, [text]: string[]) => new Kind(text));
       vi.stubGlobal('RangeError', new Proxy(RangeError, { apply: error }));
       for (let i = 0; i < 20; i++) await send(1000);
-      expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBe(20);
+      expect(reads).toHaveBeenCalledTimes(20);
+      // Past the queue of the socket: this fails when the runtime no longer shows its descriptor.
+      expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBe(0);
       expect(error).not.toHaveBeenCalled();
       await send(5 * MIB);
     } finally {

@@ -6,6 +6,7 @@ import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
 import type { Libp2p } from 'libp2p';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { onData } from '../../node/network/short-way.ts';
 import type { TcpLink } from '../../node/network/short-way.ts';
 import { corkedLinks, seldomUpdated } from '../../node/network/thrifty-links.ts';
 import { fc } from '../seeded.ts';
@@ -46,7 +47,7 @@ async function open(from: Host, to: Host) {
   const far = to.streams[count]!;
   const [sent, received] = [createHash('sha256'), createHash('sha256')];
   let missing = 0;
-  far.addEventListener('message', ({ data }) => {
+  onData(far, (data) => {
     received.update(data.subarray());
     missing -= data.byteLength;
   });
@@ -64,7 +65,7 @@ async function open(from: Host, to: Host) {
 }
 
 describe('the short way', () => {
-  it('takes a vote past all queues of libp2p but the last', async () => {
+  it('takes a vote past all queues of libp2p', async () => {
     const { near, send, arrives } = await open(await start('ours'), await start('ours'));
     let base = Object.getPrototypeOf(near) as Record<'processSendQueue' | 'dispatchReadBuffer', () => void>;
     while (!Object.hasOwn(base, 'dispatchReadBuffer')) base = Object.getPrototypeOf(base) as typeof base;
@@ -74,7 +75,7 @@ describe('the short way', () => {
       send(200);
       expect(await arrives()).toBe(true);
     }
-    expect([queued.mock.calls.length, dispatched.mock.calls.length]).toEqual([0, 20]);
+    expect([queued.mock.calls.length, dispatched.mock.calls.length]).toEqual([0, 0]);
   });
 
   const length = fc.oneof(
@@ -113,6 +114,20 @@ describe('the short way', () => {
     }
     expect([near.writeBufferLength > 0, far.status]).toEqual([true, 'open']);
     far.resume();
+    expect(await arrives()).toBe(true);
+  });
+
+  it('loses and reorders nothing when the system has no room for a message, or only for a part', async () => {
+    const [from, to] = [await start('ours'), await start('ours')];
+    const { near, far, send, arrives } = await open(from, to);
+    // A window so wide that the socket is full first.
+    Object.assign(near, { sendWindowCapacity: 2 ** 30 });
+    Object.assign(far, { recvWindow: 2 ** 30, recvWindowCapacity: 2 ** 30 });
+    const { socket } = from.links[0]!;
+    // Without a turn of the event loop, so that nobody reads.
+    for (let i = 0; i < 20_000 && socket.writableLength === 0; i++) send(7_001);
+    expect(socket.writableLength).toBeGreaterThan(0);
+    for (let i = 0; i < 10; i++) send(100);
     expect(await arrives()).toBe(true);
   });
 
