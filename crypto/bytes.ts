@@ -94,19 +94,22 @@ const NO_VALUE = 0xff;
 const HEX = '0123456789abcdef';
 const HEX_LETTERS = encoder.encode(HEX);
 const HEX_VALUES = valuesOf(HEX);
+/** For every call: a list that grows from nothing takes twenty times the memory of its text. */
+const hexLetters: number[] = [];
 
 /** Lowercase hex (RFC 4648, 8), two letters a byte. Never throws. */
 export function toHex(bytes: Uint8Array): string {
   const half = bytes.length >> 1;
   // More than an engine takes as arguments.
   if (half > 4096) return toHex(bytes.subarray(0, half)) + toHex(bytes.subarray(half));
-  const letters: number[] = [];
+  hexLetters.length = 2 * bytes.length;
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] ?? 0;
-    letters.push(HEX_LETTERS[byte >> 4] ?? 0, HEX_LETTERS[byte & 15] ?? 0);
+    hexLetters[2 * i] = HEX_LETTERS[byte >> 4] ?? 0;
+    hexLetters[2 * i + 1] = HEX_LETTERS[byte & 15] ?? 0;
   }
   // Not letter by letter: such a text is put together once more by whoever compares it.
-  return String.fromCharCode.apply(undefined, letters);
+  return String.fromCharCode.apply(undefined, hexLetters);
 }
 
 /** Bytes of strict lowercase hex (RFC 4648, 8); throws CryptoError('encoding') on anything else. */

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { DiskWait, withRoom } from './quick-sync.ts';
@@ -28,7 +28,7 @@ const SUM_AT = 16;
  */
 export class ChainFile {
   readonly #fd: number;
-  readonly #name: string;
+  readonly #name: Buffer;
   readonly #sync: SharedSync;
   readonly #wait = new DiskWait();
   /** Where the next entry goes; what lies behind is room for it, or the rest of a write that did not end. */
@@ -39,7 +39,7 @@ export class ChainFile {
   /** @param flags of `open`: `wx+` makes the file, `r+` and `r` open it */
   constructor(file: string, flags: 'wx+' | 'r+' | 'r') {
     this.#fd = openSync(file, flags, 0o600);
-    this.#name = basename(file);
+    this.#name = Buffer.from(basename(file));
     this.#sync = new SharedSync(file);
   }
 
@@ -53,7 +53,7 @@ export class ChainFile {
     const parts = [entry.block, entry.certificate, entry.changes];
     const bytes = Buffer.concat([new Uint8Array(HEADER_BYTES), ...parts]);
     [entry.height, ...parts.map(({ length }) => length)].forEach((one, i) => bytes.writeUInt32BE(one, 4 * i));
-    this.#sumOf(bytes).copy(bytes, SUM_AT);
+    bytes.write(this.#sumOf(bytes), SUM_AT, 'latin1');
     const at = this.#end;
     if (this.#size === undefined && fstatSync(this.#fd).size > at) ftruncateSync(this.#fd, at);
     const size = this.#size ?? at;
@@ -77,7 +77,10 @@ export class ChainFile {
     const end = changesAt + header.readUInt32BE(12);
     if (at + end > fstatSync(this.#fd).size) return undefined;
     const bytes = new Uint8Array(end);
-    if (!this.#fill(bytes, at) || !this.#sumOf(bytes).equals(bytes.subarray(SUM_AT, HEADER_BYTES)))
+    if (
+      !this.#fill(bytes, at) ||
+      this.#sumOf(bytes) !== Buffer.from(bytes.buffer, SUM_AT, HEADER_BYTES - SUM_AT).toString('latin1')
+    )
       return undefined;
     return {
       height,
@@ -124,11 +127,9 @@ export class ChainFile {
     return true;
   }
 
-  #sumOf(bytes: Uint8Array): Buffer {
-    const hash = createHash('sha256').update(this.#name).update(bytes.subarray(0, SUM_AT));
-    return hash
-      .update(bytes.subarray(HEADER_BYTES))
-      .digest()
-      .subarray(0, HEADER_BYTES - SUM_AT);
+  /** One character for each byte. In one call: to set up a hash takes longer than a small block does. */
+  #sumOf(bytes: Uint8Array): string {
+    const summed = Buffer.concat([this.#name, bytes.subarray(0, SUM_AT), bytes.subarray(HEADER_BYTES)]);
+    return hash('sha256', summed, 'binary').slice(0, HEADER_BYTES - SUM_AT);
   }
 }

@@ -39,7 +39,7 @@ export interface JournalScan {
 export function encodeGroup(sequence: number, records: readonly Uint8Array[], position: number): Uint8Array {
   const bytes = records.reduce((sum, record) => sum + 4 + record.byteLength, GROUP_HEADER_BYTES);
   const end = Math.ceil((position + bytes) / PAGE_BYTES) * PAGE_BYTES;
-  const group = Buffer.alloc(end - position, 0xff);
+  const group = Buffer.allocUnsafe(end - position).fill(0xff);
   const payloadBytes = group.byteLength - GROUP_HEADER_BYTES;
   let offset = GROUP_HEADER_BYTES;
   for (const record of records) {

@@ -122,6 +122,8 @@ class SqliteLedgerStore implements LedgerStore {
   readonly #log: SharedSync;
   readonly #checkpoints: Checkpoints;
   readonly #statements = new Map<string, StatementSync>();
+  /** The first release kept the places of transactions in a table, to which nothing is added any more. */
+  readonly #hasFirstPlaces: boolean;
   #pages: StatePages | undefined;
   #open = true;
 
@@ -137,6 +139,7 @@ class SqliteLedgerStore implements LedgerStore {
       if (this.#open) this.#unsynced(() => this.#rows.write([]));
     });
     this.#checkpoints = new Checkpoints(database, file, init.logBytesMax);
+    this.#hasFirstPlaces = database.prepare('SELECT 1 FROM transactions LIMIT 1').get() !== undefined;
     this.#restorePlaces();
   }
 
@@ -199,6 +202,7 @@ class SqliteLedgerStore implements LedgerStore {
       const view = new DataView(place.buffer, place.byteOffset);
       return { height: view.getUint32(0), index: view.getUint32(4) };
     }
+    if (!this.#hasFirstPlaces) return undefined;
     const row = this.#prepare('SELECT height, position FROM transactions WHERE hash = ?').get(hash);
     return row === undefined
       ? undefined

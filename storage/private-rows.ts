@@ -39,7 +39,7 @@ export class PrivateRows {
   #logBytes = 0;
   #moving: Moving | undefined;
   /** Found already, and written with whatever is written next; by name. */
-  readonly #soon = new Map<string, PrivateRow>();
+  #soon = new Map<string, PrivateRow>();
   #soonBytes = 0;
   #isWriting = false;
   #timesWritten = 0;
@@ -139,7 +139,7 @@ export class PrivateRows {
       this.#moving = undefined;
       for (const [name, value] of this.#former) this.#put(name, value);
     } else if (this.#isWriting) {
-      this.#soon.clear();
+      this.#soon = new Map();
       this.#soonBytes = 0;
       this.#timesWritten += 1;
     }

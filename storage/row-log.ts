@@ -13,7 +13,7 @@ const FAST = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 export function encodeRows(rows: readonly PrivateRow[]): Uint8Array {
   const plain = plainRows(rows);
   if (plain.length < COMPRESSED_BYTES_MIN) return plain;
-  const packed = zstdCompressSync(plain, FAST);
+  const packed = zstdCompressSync(plain, { ...FAST, pledgedSrcSize: plain.length });
   return packed.length + 1 < plain.length ? Buffer.concat([Uint8Array.of(COMPRESSED), packed]) : plain;
 }
 

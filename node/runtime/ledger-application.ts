@@ -97,7 +97,7 @@ export class LedgerApplication {
   readonly #init: LedgerApplicationInit;
   readonly #verified = new VerifiedCache();
   readonly #decoder = new TransactionDecoder();
-  readonly #overlays = new Map<string, Applied>();
+  #overlays = new Map<string, Applied>();
   readonly #newest: NewestBlocks;
   /** Its header and last commit are good on this head: the very block is not asked again. */
   #judged: Block | undefined;
@@ -139,7 +139,7 @@ export class LedgerApplication {
     this.#keeper = new StateKeeper(this.#init);
     this.#state = this.#restored();
     this.#checkRestored();
-    this.#overlays.clear();
+    this.#overlays = new Map();
     this.mempool.recheckAll();
     this.evidence.settle();
   }
@@ -302,7 +302,7 @@ export class LedgerApplication {
     this.#header = block.header;
     this.#certificate = certificate;
     this.#hash = certificate.blockHash;
-    this.#overlays.clear();
+    this.#overlays = new Map();
     this.mempool.committed(block.header.height, included);
     this.evidence.settle();
     for (const listener of this.#listeners) listener({ block, certificate, events: overlay.events });

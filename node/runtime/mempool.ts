@@ -53,10 +53,10 @@ interface Entry {
 /** Transactions that wait for a block. Bounded in every direction; verified once, at the door. */
 export class Mempool {
   readonly #ledger: MempoolLedger;
-  readonly #entries = new Map<string, Entry>();
+  #entries = new Map<string, Entry>();
   readonly #parked = new Map<string, DecodedTransaction>();
-  readonly #perSender = new Map<string, number>();
-  readonly #waiting = new Map<string, Set<(settlement: Settlement) => void>>();
+  #perSender = new Map<string, number>();
+  #waiting = new Map<string, Set<(settlement: Settlement) => void>>();
   #bytes = 0;
   #ready = 0;
   /** Told when a transaction submitted here is refused after all, before its sender is. */
@@ -179,6 +179,11 @@ export class Mempool {
       if (!isLate && !senders.has(entry.sender)) continue;
       this.#judge(key, entry);
     }
+    // Anew, see `LastHeights`.
+    this.#entries = new Map(this.#entries);
+    this.#perSender = new Map(this.#perSender);
+    this.#waiting = new Map(this.#waiting);
+    if (this.#parked.size === 0) return;
     const parked = [...this.#parked.values()];
     this.#parked.clear();
     for (const decoded of parked) this.admit(decoded.wire, false);
@@ -187,6 +192,11 @@ export class Mempool {
   /** Whether it waits here for a block. */
   has(hash: Uint8Array): boolean {
     return this.#entries.has(toHex(hash));
+  }
+
+  /** Whether anything of this sender (hex) waits here. */
+  hasSender(sender: string): boolean {
+    return this.#perSender.has(sender);
   }
 
   /** Asks the ledger again about one that waits, as a block of others may have outdated it. False when it waits no more. */

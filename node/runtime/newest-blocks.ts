@@ -1,6 +1,7 @@
 import { decodeBlock } from '#consensus';
 import type { Block } from '#consensus';
 import type { LedgerStore } from '#storage';
+import { LastHeights } from './last-heights.ts';
 
 /** Whoever goes through the chain is hardly ever further behind, but while a node catches up. */
 const BLOCKS_KEPT_MAX = 16;
@@ -18,7 +19,7 @@ export const blockIn = (bytes: Uint8Array): Block => decoded.get(bytes) ?? decod
  */
 export class NewestBlocks {
   readonly #store: Pick<LedgerStore, 'blockAt'>;
-  readonly #newest = new Map<number, Stored>();
+  readonly #newest = new LastHeights<Stored>(BLOCKS_KEPT_MAX);
 
   constructor(store: Pick<LedgerStore, 'blockAt'>) {
     this.#store = store;
@@ -26,16 +27,17 @@ export class NewestBlocks {
 
   /** `stored` has the block in its canonical bytes. Gives the block that makes room for it. */
   keep(block: Block, stored: Stored): Block | undefined {
-    const { height } = block.header;
     decoded.set(stored.block, block);
-    this.#newest.set(height, stored);
-    const oldest = this.#newest.get(height - BLOCKS_KEPT_MAX);
-    this.#newest.delete(height - BLOCKS_KEPT_MAX);
-    return oldest && decoded.get(oldest.block);
+    const oldest = this.#newest.put(block.header.height, stored);
+    if (oldest === undefined) return undefined;
+    const gone = decoded.get(oldest.block);
+    // What a weak map holds outlives its key by a collection.
+    decoded.delete(oldest.block);
+    return gone;
   }
 
   at(height: number): Stored | undefined {
-    return this.#newest.get(height) ?? this.#store.blockAt(height);
+    return this.#newest.at(height) ?? this.#store.blockAt(height);
   }
 }
 

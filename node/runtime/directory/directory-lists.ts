@@ -6,6 +6,7 @@ import { decodeEnd, encodeEnd, linesOf, NO_LINES, withLine } from '#node/client'
 import type { LedgerStore, PrivateRow } from '#storage';
 import { ChainRows } from '../chain-rows.ts';
 import type { Clock } from '../clock.ts';
+import { LastHeights } from '../last-heights.ts';
 import type { Logger } from '../logger.ts';
 import { blockIn } from '../newest-blocks.ts';
 
@@ -44,7 +45,7 @@ export interface DirectoryListsInit {
 export class DirectoryLists {
   readonly #init: DirectoryListsInit;
   readonly #rows: ChainRows;
-  readonly #versions = new Map<number, DirectoryVersion>();
+  readonly #versions = new LastHeights<DirectoryVersion>(VERSIONS_MAX);
   #newest: DirectoryVersion;
   /** The block whose rows are being written, and the ends that it changed. */
   #next: { blockHash: Uint8Array; ends: PrivateRow[] } = { blockHash: NO_LINES.digest, ends: [] };
@@ -80,7 +81,7 @@ export class DirectoryLists {
   /** The lists after one of the newest blocks; undefined for others. */
   at(height: number): DirectoryVersion | undefined {
     const newest = this.newest();
-    return newest?.height === height ? newest : this.#versions.get(height);
+    return newest?.height === height ? newest : this.#versions.at(height);
   }
 
   /** Lines `from` to `to`, left out, in order, and the hash over those before them. */
@@ -120,8 +121,7 @@ export class DirectoryLists {
     const { blockHash, ends } = this.#next;
     const changed = ends.map(([, list, end]) => [list, end] as const);
     this.#newest = { height, blockHash, ends: this.#newest.ends.with(changed) };
-    this.#versions.set(height, this.#newest);
-    this.#versions.delete(height - VERSIONS_MAX);
+    this.#versions.put(height, this.#newest);
   }
 }
 
