@@ -5,7 +5,6 @@ import {
   CatchUp,
   commitCertificateOf,
   encodeEvidence,
-  encodeMessage,
   PbftCore,
   qbftRules,
   votesOf,
@@ -99,6 +98,7 @@ class Driver implements ConsensusDriver {
     this.#peers = new ConsensusPeers({
       ports: this.#ports,
       seats: this.#seats,
+      rules: this.#rules,
       core: this.#core,
       heads: this.#heads,
       forks: this.#forks,
@@ -106,7 +106,9 @@ class Driver implements ConsensusDriver {
       past: this.#past,
       timers: this.#timers,
       step: (event) => this.#step(event),
+      look: () => this.#look(),
       takeRange: (from, blocks) => this.#takeRange(from, blocks),
+      queueRange: (from, blocks) => this.#push({ kind: 'range', from, blocks }),
     });
     this.#catchUp.reached(height, clock.now());
     transport.onMessage((id, bytes) => {
@@ -124,7 +126,8 @@ class Driver implements ConsensusDriver {
     await this.#running;
   }
 
-  notifyWork(): void {
+  notifyWork(from?: Uint8Array): void {
+    if (from !== undefined) this.#peers?.waits(from);
     if (this.#peers?.hasWork()) this.#event({ kind: 'work' });
   }
 
@@ -183,8 +186,8 @@ class Driver implements ConsensusDriver {
     try {
       while (this.#state === 'running' && (!this.#inbox.isEmpty || this.#outbox.length > 0)) {
         this.#stepWaiting();
-        await this.#past.remember();
-        await this.#votes.sync();
+        if (this.#past.hasNews) await this.#past.remember();
+        if (this.#votes.isDirty) await this.#votes.sync();
         const outward = this.#outbox;
         this.#outbox = [];
         for (const effect of outward) {
@@ -241,9 +244,7 @@ class Driver implements ConsensusDriver {
         const locked = kind === 'commit' && hash !== null ? this.#core?.bodyOf(height, hash) : undefined;
         // Before the vote: what is for the next proposer is to be there when this block is decided.
         if (locked !== undefined) for (const listener of this.#onLock) listener(locked.body.block);
-        const to = effect.to === 'all' ? 'all' : this.#seats.peerAt(height, effect.to);
-        const message = encodeMessage(effect.message);
-        return to === undefined ? undefined : this.#peers?.send(to, { kind: 'vote', message });
+        return this.#peers?.vote(effect.to, effect.message);
       }
       case 'timer':
         return this.#setTimer(effect);
@@ -309,6 +310,7 @@ class Driver implements ConsensusDriver {
     this.#look();
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
     for (const listener of this.#onCommit) listener(block, commitCertificate);
+    await this.#peers?.committed(proposal.height, certificate.round);
     if (this.#inbox.isInRange) await breathe(clock);
   }
 
@@ -322,11 +324,10 @@ class Driver implements ConsensusDriver {
       effect.name === 'round'
         ? { kind: 'timeout', height, round }
         : { kind: 'resend', height, round, count: effect.count };
+    const cancel = this.#ports.clock.setTimeout(() => this.#event(event), effect.afterMs);
+    // Second: with the last timer of a duration the runtime would drop their list, and make it anew.
     this.#timers.get(effect.name)?.();
-    this.#timers.set(
-      effect.name,
-      this.#ports.clock.setTimeout(() => this.#event(event), effect.afterMs),
-    );
+    this.#timers.set(effect.name, cancel);
   }
 
   /** Says where this node is, and looks whether the network is elsewhere or a heartbeat block is due. */

@@ -28,7 +28,7 @@ export interface Memory {
 export class VoteJournal {
   readonly #ports: ConsensusPorts;
   /** Own votes of the heights after the head, by slot. */
-  readonly #cast = new Map<string, SignedVote>();
+  #cast = new Map<string, SignedVote>();
   #silentThrough = 0;
   #dirty = false;
 
@@ -76,9 +76,12 @@ export class VoteJournal {
     return cast !== undefined && cast.hash === vote.hash && cast.preparedRound === vote.preparedRound;
   }
 
+  get isDirty(): boolean {
+    return this.#dirty;
+  }
+
   /** Resolves when everything appended is on disk; rejects, for good, when the disk failed. */
   async sync(): Promise<void> {
-    if (!this.#dirty) return;
     this.#dirty = false;
     await this.#ports.journal.sync();
   }
@@ -91,7 +94,7 @@ export class VoteJournal {
 
   /** After a commit nothing in the journal is needed any more; it is emptied when that is worth the two syncs. */
   async committed(): Promise<void> {
-    this.#cast.clear();
+    this.#cast = new Map();
     if (this.#ports.journal.bytes > JOURNAL_COMPACT_BYTES) {
       await this.#ports.journal.rewrite([this.#opening(this.#silentThrough)]);
     }

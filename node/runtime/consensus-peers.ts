@@ -1,14 +1,31 @@
 import { CryptoError, DOMAIN, toHex, verifyTagged } from '#crypto';
-import { bodyMatchesHeader, ConsensusError } from '#consensus';
+import { bodyMatchesHeader, ConsensusError, decodeCertificate } from '#consensus';
 import type { ValidatorSet } from '#consensus';
-import { blockHashOf, decodeMessage, decodeProposal, signedBytesOf, verifyMessage } from '#consensus/pbft';
-import type { BlockBody, CatchUp, Event, PbftCore, SignedVote, Verifier } from '#consensus/pbft';
+import {
+  blockHashOf,
+  decodeMessage,
+  decodeProposal,
+  encodeMessage,
+  signedBytesOf,
+  verifyMessage,
+} from '#consensus/pbft';
+import type {
+  BlockBody,
+  CatchUp,
+  Event,
+  Message,
+  PbftCore,
+  Rules,
+  SignedVote,
+  Verifier,
+} from '#consensus/pbft';
 import { AwaitedBlocks } from './awaited-blocks.ts';
 import type { HeadStatements } from './consensus-heads.ts';
 import type { ConsensusPorts } from './consensus-ports.ts';
+import { Reserve, RESERVE_BLOCK_BYTES_MAX } from './consensus-reserve.ts';
 import type { OwnPast } from './own-past.ts';
 import type { Seats } from './consensus-seats.ts';
-import { BlockServer } from './consensus-sync.ts';
+import { ANSWER_INTERVAL_MS, BlockServer } from './consensus-sync.ts';
 import type { ForkWatch } from './fork-watch.ts';
 import { decodeWire, encodeWire } from './consensus-wire.ts';
 import type { CertifiedBytes, WireMessage } from './consensus-wire.ts';
@@ -19,9 +36,16 @@ const SILENT_MS = 3_000;
 /** Whoever votes for a block that is decided mostly has it a moment later; who stays there is given it after one to two of these. */
 const LATE_VOTER_MS = 50;
 
+/** The last vote that came too early to be kept. */
+interface Dropped {
+  readonly from: number;
+  readonly height: number;
+}
+
 export interface PeersInit {
   readonly ports: ConsensusPorts;
   readonly seats: Seats;
+  readonly rules: Rules;
   readonly core: PbftCore<BlockBody>;
   readonly heads: HeadStatements;
   readonly catchUp: CatchUp;
@@ -31,8 +55,12 @@ export interface PeersInit {
   readonly timers: Map<string, () => void>;
   /** Where verified events go. */
   step(event: Event<BlockBody>): void;
+  /** Acts on what peers have claimed. */
+  look(): void;
   /** Blocks to be checked and committed one by one. */
   takeRange(from: number, blocks: readonly CertifiedBytes[]): void;
+  /** The same, when their turn has come. */
+  queueRange(from: number, blocks: readonly CertifiedBytes[]): void;
 }
 
 /** The conversation with the other nodes, by their numbers: bytes to verified events, requests to answers. */
@@ -40,6 +68,10 @@ export class ConsensusPeers {
   readonly #init: PeersInit;
   readonly #server: BlockServer;
   readonly #awaited: AwaitedBlocks;
+  readonly #reserve: Reserve;
+  /** At most one of each peer. */
+  readonly #early = new Map<number, { readonly height: number; readonly block: CertifiedBytes }>();
+  #dropped: Dropped = { from: 0, height: 0 };
   readonly #refused = new Map<number, number>();
   /** Who voted for the newest block when it was decided here, and has not been heard of at the next height. */
   readonly #late = new Map<number, { readonly height: number; readonly hasWaited: boolean }>();
@@ -48,6 +80,11 @@ export class ConsensusPeers {
     this.#init = init;
     this.#server = new BlockServer(init.ports);
     this.#awaited = new AwaitedBlocks(init.ports);
+    this.#reserve = new Reserve({
+      ...init,
+      clock: init.ports.clock,
+      send: (to, bytes) => this.#post(to, bytes),
+    });
   }
 
   /** Something waits in the ledger, or somebody for a block, be it empty: above round 0 that is sure. */
@@ -65,10 +102,73 @@ export class ConsensusPeers {
   }
 
   send(to: number | 'all', message: WireMessage): void {
-    const { ports, seats } = this.#init;
     const bytes = encodeWire(message);
-    if (to === 'all') return ports.transport.broadcast(bytes);
-    const id = seats.idOf(to);
+    if (to === 'all') this.#init.ports.transport.broadcast(bytes);
+    else this.#post(to, bytes);
+  }
+
+  /** A message of the core, to a validator by its place at the height of the vote. */
+  vote(to: number | 'all', message: Message<BlockBody>): void {
+    const { ports, seats } = this.#init;
+    const { vote } = message;
+    const wire = { kind: 'vote', message: encodeMessage(message) } as const;
+    if (to !== 'all') return this.#post(seats.peerAt(vote.height, to), encodeWire(wire));
+    const reserve =
+      message.kind === 'pre-prepare' ? this.#reserve.choose(vote, message.block.body.bytes.length) : [];
+    const bytes = encodeWire({ ...wire, reserve });
+    ports.transport.broadcast(
+      bytes,
+      this.#reserve.withhold(vote, bytes).flatMap((peer) => seats.idOf(peer) ?? []),
+    );
+  }
+
+  /** This member has handed over a transaction, and waits for its block. */
+  waits(id: Uint8Array): void {
+    const peer = this.#init.seats.numberOf(id);
+    if (peer !== undefined) this.#reserve.waits(peer);
+  }
+
+  /** The newest block was decided in this round and is on the disk. */
+  async committed(height: number, round: number): Promise<void> {
+    if (this.#dropped.height === height + 1) this.#askLater(this.#dropped);
+    for (const [from, early] of this.#early) {
+      if (early.height > height + 1) continue;
+      this.#early.delete(from);
+      this.#init.queueRange(from, [early.block]);
+    }
+    const reserve = this.#reserve.decided(height, round);
+    const block = reserve.length === 0 ? undefined : this.#init.ports.application.blockAt(height);
+    if (block === undefined) return;
+    // After the answers to those who wait here.
+    await new Promise((resolve) => process.nextTick(resolve));
+    for (const peer of reserve) this.send(peer, { kind: 'range', blocks: [block] });
+  }
+
+  /** Votes that were dropped do not come again, and nothing else would say before the next tick that their block is decided. */
+  #askLater({ from, height }: Dropped): void {
+    const { core, ports, timers } = this.#init;
+    const ask = (): void => {
+      if (core.status().height === height) this.send(from, { kind: 'sync', from: height });
+    };
+    timers.get('dropped')?.();
+    timers.set('dropped', ports.clock.setTimeout(ask, ANSWER_INTERVAL_MS));
+  }
+
+  /** The block for the reserve comes unasked, and may overtake the one before it. */
+  #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
+    const { catchUp, core, takeRange } = this.#init;
+    const [block] = blocks;
+    if (block === undefined || blocks.length > 1 || block.block.length > RESERVE_BLOCK_BYTES_MAX)
+      return takeRange(from, blocks);
+    const { height } = decodeCertificate(block.certificate);
+    if (height <= core.status().height) return takeRange(from, blocks);
+    catchUp.claim(from, height);
+    this.#early.set(from, { height, block });
+  }
+
+  #post(to: number | undefined, bytes: Uint8Array): void {
+    const { ports, seats } = this.#init;
+    const id = to === undefined ? undefined : seats.idOf(to);
     if (id === undefined) return;
     try {
       ports.transport.send(id, bytes);
@@ -112,10 +212,10 @@ export class ConsensusPeers {
   }
 
   #take(from: number, message: WireMessage): void {
-    const { heads, catchUp, forks, step, takeRange } = this.#init;
+    const { heads, catchUp, forks, step } = this.#init;
     switch (message.kind) {
       case 'vote':
-        return this.#takeVote(from, message.message);
+        return this.#takeVote(from, message.message, message.reserve);
       case 'head': {
         const silentMs = heads.hear(from, message.statement);
         const validator = this.#init.seats.indexAt(this.#init.core.status().height, from);
@@ -131,7 +231,7 @@ export class ConsensusPeers {
       case 'sync':
         return this.answer(from, message.from, Number.POSITIVE_INFINITY);
       case 'range':
-        return takeRange(from, message.blocks);
+        return this.#takeRange(from, message.blocks);
       case 'need':
         return this.#giveBody(from, message.height, message.hash);
       case 'body': {
@@ -151,7 +251,7 @@ export class ConsensusPeers {
    * A vote counts only from its signer's own link, but for those of this node itself, which any peer may show it; one for
    * a height long committed is answered unread.
    */
-  #takeVote(from: number, bytes: Uint8Array): void {
+  #takeVote(from: number, bytes: Uint8Array, reserve?: readonly number[]): void {
     const { core, past, ports, seats, step } = this.#init;
     const message = decodeMessage(bytes);
     const { height, validator } = message.vote;
@@ -165,8 +265,9 @@ export class ConsensusPeers {
     if (seats.indexAt(height, from) !== validator && !own) return;
     const verified = verifyMessage(message, verifierOf(ports, set));
     if (verified === undefined) return this.refuse(from, 'unverified');
-    if (own) this.#recall(verified.vote);
-    else step({ kind: 'message', message: verified });
+    if (own) return this.#recall(verified.vote);
+    if (reserve !== undefined) this.#reserve.follow(verified.vote, reserve);
+    step({ kind: 'message', message: verified });
   }
 
   #recall(vote: SignedVote): void {
@@ -177,9 +278,11 @@ export class ConsensusPeers {
   #takeFarVote(from: number, vote: SignedVote): void {
     const { catchUp, ports } = this.#init;
     catchUp.claim(from, vote.height - 1);
+    this.#dropped = { from, height: vote.height };
     const { backend, chainId, identity } = ports;
     const bytes = signedBytesOf(chainId, vote);
     if (verifyTagged(backend, DOMAIN.vote, bytes, vote.signature, identity.publicKey)) this.#recall(vote);
+    this.#init.look();
   }
 
   /** Refusals are logged each time their number doubles: a peer that floods does not also fill the disk. */

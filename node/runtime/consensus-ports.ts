@@ -33,7 +33,7 @@ export interface ConsensusApplication {
 /** Messages between validators; each arrives at most once, or not at all. `from` is authenticated. */
 export interface ConsensusTransport {
   send(to: Uint8Array, message: Uint8Array): void;
-  broadcast(message: Uint8Array): void;
+  broadcast(message: Uint8Array, except?: readonly Uint8Array[]): void;
   onMessage(fn: (from: Uint8Array, message: Uint8Array) => void): void;
 }
 
@@ -101,8 +101,8 @@ export interface ConsensusDriver {
   /** Reads the journal and begins. Rejects with `journal-foreign`, or what the journal throws. */
   start(): Promise<void>;
   stop(): Promise<void>;
-  /** There is something new to decide. */
-  notifyWork(): void;
+  /** There is something new to decide; `from` is the member that handed it over. */
+  notifyWork(from?: Uint8Array): void;
   status(): DriverStatus;
   freshness(): Freshness;
   /** Undefined when this node can not tell: it is behind, or a round has failed. */

@@ -1,4 +1,4 @@
-import { equalBytes, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import type { ValidatorSet } from '#consensus';
 import type { Seat } from '#consensus/pbft';
 import type { ConsensusPorts } from './consensus-ports.ts';
@@ -18,6 +18,9 @@ export class Seats {
   readonly #numbers = new Map<string, number>();
   /** Of the last few heights that were asked for: every vote asks, and a set that is known never changes. */
   readonly #sets = new Map<number, ValidatorSet>();
+  /** The same by the very bytes and sets, which come with every vote. */
+  readonly #sameIds = new WeakMap<Uint8Array, number>();
+  readonly #peers = new WeakMap<ValidatorSet, readonly number[]>();
 
   constructor(ports: ConsensusPorts) {
     this.#ports = ports;
@@ -26,6 +29,12 @@ export class Seats {
 
   /** The peer's number, given at first sight; undefined when there are too many to be true. */
   numberOf(id: Uint8Array): number | undefined {
+    const number = this.#sameIds.get(id) ?? this.#numberOf(id);
+    if (number !== undefined) this.#sameIds.set(id, number);
+    return number;
+  }
+
+  #numberOf(id: Uint8Array): number | undefined {
     const name = toHex(id);
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;
@@ -56,9 +65,8 @@ export class Seats {
 
   /** The peer's index in the set of `height`; -1 when it is none of it. */
   indexAt(height: number, peer: number): number {
-    const id = this.#ids[peer];
-    if (id === undefined) return -1;
-    return this.setAt(height)?.findIndex((validator) => equalBytes(validator.id, id)) ?? -1;
+    const set = this.setAt(height);
+    return set === undefined || peer < 0 ? -1 : this.#peersOf(set).indexOf(peer);
   }
 
   /** The number of the validator with this index at `height`. */
@@ -73,8 +81,15 @@ export class Seats {
   }
 
   /** Numbers of those who decide the height that this node works on. */
-  voters(): number[] {
-    return this.present().flatMap(({ id }) => this.numberOf(id) ?? []);
+  voters(): readonly number[] {
+    return this.#peersOf(this.present());
+  }
+
+  /** -1 for one that has no number. */
+  #peersOf(set: ValidatorSet): readonly number[] {
+    let peers = this.#peers.get(set);
+    if (peers === undefined) this.#peers.set(set, (peers = set.map(({ id }) => this.numberOf(id) ?? -1)));
+    return peers;
   }
 
   #setAt(height: number): ValidatorSet {

@@ -1,6 +1,6 @@
 import { decode, encode } from '#crypto';
 import { BLOCK_BYTES_MAX, CERTIFICATE_BYTES_MAX, HEIGHT_MAX, SIGNATURE_BYTES, TIME_MS_MAX } from '#consensus';
-import { asArray, asBytes, asHash, asInteger } from '#consensus';
+import { asArray, asBytes, asHash, asInteger, VALIDATORS_MAX } from '#consensus';
 import { MESSAGE_BYTES_MAX } from '#consensus/pbft';
 
 /** A range answer stops before this many bytes of blocks, except that it always has its first. */
@@ -27,7 +27,8 @@ export interface HeadStatement {
 
 /** What validators say to each other, around and including the protocol's own messages. */
 export type WireMessage =
-  | { readonly kind: 'vote'; readonly message: Uint8Array }
+  /** `reserve`, with a proposal: who is to be left out of the votes. Earlier releases do not read it, and leave nobody out. */
+  | { readonly kind: 'vote'; readonly message: Uint8Array; readonly reserve?: readonly number[] }
   | { readonly kind: 'head'; readonly statement: HeadStatement }
   | { readonly kind: 'sync'; readonly from: number }
   | { readonly kind: 'range'; readonly blocks: readonly CertifiedBytes[] }
@@ -46,7 +47,7 @@ export function encodeWire(message: WireMessage): Uint8Array {
 function fieldsOf(message: WireMessage): unknown[] {
   switch (message.kind) {
     case 'vote':
-      return [message.message];
+      return message.reserve?.length ? [message.message, message.reserve] : [message.message];
     case 'head': {
       const { height, hash, timeMs, signature } = message.statement;
       return [height, hash, timeMs, signature];
@@ -70,8 +71,16 @@ export function decodeWire(bytes: Uint8Array): WireMessage {
   const kind = KINDS[asInteger(fields[0], 0, KINDS.length - 1, 'wire kind')] ?? 'vote';
   asArray(fields, kind === 'head' ? 5 : kind === 'need' ? 3 : 2, 5, 'wire fields');
   switch (kind) {
-    case 'vote':
-      return { kind, message: asBytes(fields[1], 1, MESSAGE_BYTES_MAX, 'vote') };
+    case 'vote': {
+      const message = asBytes(fields[1], 1, MESSAGE_BYTES_MAX, 'vote');
+      if (fields.length === 2) return { kind, message };
+      const reserve = asArray(fields[2], 1, VALIDATORS_MAX, 'reserve');
+      return {
+        kind,
+        message,
+        reserve: reserve.map((one) => asInteger(one, 0, VALIDATORS_MAX - 1, 'reserve')),
+      };
+    }
     case 'head': {
       const height = asInteger(fields[1], 0, HEIGHT_MAX, 'head height');
       const hash = asHash(fields[2], 'head hash');

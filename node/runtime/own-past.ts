@@ -78,6 +78,10 @@ export class OwnPast {
     return id !== undefined && equalBytes(id, ports.identity.id);
   }
 
+  get hasNews(): boolean {
+    return this.#toRemember !== undefined;
+  }
+
   /** Brings to disk until when this node stays silent, should it restart before. */
   async remember(): Promise<void> {
     const through = this.#toRemember;

@@ -40,8 +40,8 @@ export class RestingDriver implements ConsensusDriver {
     return this.#driver.stop();
   }
 
-  notifyWork(): void {
-    this.#driver.notifyWork();
+  notifyWork(from?: Uint8Array): void {
+    this.#driver.notifyWork(from);
   }
 
   status(): ReturnType<ConsensusDriver['status']> {

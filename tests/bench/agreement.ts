@@ -50,7 +50,8 @@ const nodes = INSTITUTIONS.map((name) => {
     application,
     transport: {
       send: (to, message) => carry(message, (peer) => peer === toHex(to)),
-      broadcast: (message) => carry(message, (peer) => peer !== toHex(id)),
+      broadcast: (message, except = []) =>
+        carry(message, (peer) => ![id, ...except].map(toHex).includes(peer)),
       onMessage: (hear) => void links.set(toHex(id), hear),
     },
   });

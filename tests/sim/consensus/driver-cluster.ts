@@ -169,6 +169,8 @@ export class DriverCluster {
   cut: (from: number, to: number) => boolean = () => false;
   /** How long somebody on the wire holds a message back. */
   heldBackMs: (from: number, to: number) => number = () => 0;
+  /** A message takes 1 ms to so many. */
+  delayMsMax = 10;
   now = START_MS;
   readonly #backend: Backend;
   readonly #keys: { id: Uint8Array; publicKey: Uint8Array; secretKey: Uint8Array }[];
@@ -312,9 +314,11 @@ export class DriverCluster {
           const target = this.validators.findIndex(({ id }) => equalBytes(id, to));
           if (alive()) this.#carry(index, target, message);
         },
-        broadcast: (message) => {
+        broadcast: (message, except = []) => {
           if (!alive()) return;
-          for (const target of this.nodes.keys()) if (target !== index) this.#carry(index, target, message);
+          for (const [target, { id }] of this.validators.entries())
+            if (target !== index && !except.some((one) => equalBytes(one, id)))
+              this.#carry(index, target, message);
         },
         onMessage: (fn) => {
           node.deliver = fn;
@@ -327,7 +331,7 @@ export class DriverCluster {
   #carry(from: number, to: number, bytes: Uint8Array): void {
     this.#listen(bytes);
     if (this.cut(from, to)) return;
-    const delayMs = 1 + this.random.below(10) + this.heldBackMs(from, to);
+    const delayMs = 1 + this.random.below(this.delayMsMax) + this.heldBackMs(from, to);
     this.#at(delayMs, () => this.node(to).deliver?.(this.keys(from).id, bytes));
   }
 

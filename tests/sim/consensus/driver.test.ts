@@ -1,5 +1,6 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
+import { RESERVE_BLOCK_BYTES_MAX } from '../../../node/runtime/consensus-reserve.ts';
 import { encodeCertificate, encodeBlock, bitmapOf, quorum } from '#consensus';
 import { DOMAIN, signTagged } from '#crypto';
 import { voteBytes, hashHeader } from '#consensus';
@@ -30,7 +31,9 @@ describe('the consensus driver', () => {
   test('sends no block to those whose vote for it came when it was decided, if they go on', async () => {
     const cluster = await running(4);
     for (let i = 0; i < 20; i++) {
-      for (const index of cluster.nodes.keys()) cluster.submit(index, `transaction ${i}`);
+      // So large that all vote.
+      for (const index of cluster.nodes.keys())
+        cluster.submit(index, `transaction ${i}`.padEnd(RESERVE_BLOCK_BYTES_MAX));
       expect(await cluster.until(() => cluster.nodes.every(({ ledger }) => !ledger.hasWork()))).toBe(true);
     }
     expect(cluster.heights()).toEqual([20, 20, 20, 20]);

@@ -1,0 +1,185 @@
+import { decodeCertificate } from '#consensus';
+import { createNativeBackend } from '#crypto/native';
+import { describe, expect, test } from 'vitest';
+import { RESERVE_BLOCK_BYTES_MAX, RESERVE_PATIENCE_MS } from '../../../node/runtime/consensus-reserve.ts';
+import { DriverCluster } from './driver-cluster.ts';
+
+const backend = await createNativeBackend();
+/** Less than any timer but that of the reserve. */
+const SOON_MS = RESERVE_PATIENCE_MS + 15;
+
+const top = (cluster: DriverCluster): number => Math.max(...cluster.heights());
+const everybody = (cluster: DriverCluster): number[] => [...cluster.nodes.keys()];
+
+/** The validator that proposes so many heights after the next one. */
+const inTurn = (cluster: DriverCluster, turn: number): number =>
+  (top(cluster) + 1 + turn) % cluster.nodes.length;
+
+/** The next block, at these nodes in time. */
+async function decide(
+  cluster: DriverCluster,
+  { at = everybody(cluster), withinMs = SOON_MS, bytes = 0 } = {},
+) {
+  const height = top(cluster) + 1;
+  cluster.submit(inTurn(cluster, 0), `for ${height}`.padEnd(bytes));
+  const isDone = (): boolean => at.every((index) => (cluster.heights()[index] ?? 0) >= height);
+  expect(await cluster.until(isDone, withinMs), `block ${height}`).toBe(true);
+}
+
+/** Who has said nothing at the newest height. */
+const silent = (cluster: DriverCluster): number[] =>
+  everybody(cluster).filter((index) => !cluster.said.has(`${index}/prepare/${top(cluster)}/0`));
+
+/** Members near each other, after enough quick heights, and right after a tick: no head is stated for a second. */
+async function quick(n = 4, seed = 1): Promise<DriverCluster> {
+  const cluster = new DriverCluster(backend, n, seed);
+  cluster.delayMsMax = 2;
+  await cluster.startAll();
+  await cluster.run(4_010);
+  for (let i = 0; i < 2 * n; i++) await decide(cluster);
+  return cluster;
+}
+
+describe('the reserve', () => {
+  test.each([
+    [3, [2]],
+    [4, [3]],
+    [7, [5, 6]],
+  ] as const)('of %i are those at turns %j, who have each block a moment later', async (n, turns) => {
+    const cluster = await quick(n);
+    for (let i = 0; i < n; i++) {
+      const expected = turns.map((turn) => inTurn(cluster, turn));
+      const receivers: number[] = [];
+      cluster.cut = (_from, to) => receivers.push(to) < 0;
+      await decide(cluster, { withinMs: 9 });
+      expect(silent(cluster)).toEqual(expected.toSorted((a, b) => a - b));
+      // One message each.
+      expect(receivers.filter((to) => expected.includes(to)).toSorted((a, b) => a - b)).toEqual(
+        silent(cluster),
+      );
+    }
+    expect([cluster.faults(), cluster.codes]).toEqual([[], []]);
+  });
+
+  test('is nobody at a large block', async () => {
+    const cluster = await quick();
+    await decide(cluster, { bytes: RESERVE_BLOCK_BYTES_MAX });
+    expect(silent(cluster)).toEqual([]);
+  });
+
+  test('is nobody among members that are far from each other', async () => {
+    const cluster = await quick();
+    cluster.heldBackMs = () => Math.ceil(RESERVE_PATIENCE_MS / 2);
+    await decide(cluster, { withinMs: 200 });
+    for (let i = 0; i < 12; i++) {
+      await decide(cluster, { withinMs: 200 });
+      expect(silent(cluster)).toEqual([]);
+    }
+  });
+
+  test('is not one at which somebody waits, nor the next proposer', async () => {
+    const cluster = await quick();
+    const waitAt = (turn: number): void =>
+      cluster.node(inTurn(cluster, 0)).driver?.notifyWork(cluster.keys(inTurn(cluster, turn)).id);
+    const other = inTurn(cluster, 2);
+    waitAt(3);
+    await decide(cluster);
+    expect(silent(cluster)).toEqual([other]);
+    waitAt(2);
+    waitAt(3);
+    await decide(cluster);
+    expect(silent(cluster)).toEqual([]);
+  });
+
+  test('steps in for one that has just died, in the same round, and is not waited for again while that one is away', async () => {
+    const cluster = await quick();
+    const dead = inTurn(cluster, 2);
+    const at = everybody(cluster).filter((index) => index !== dead);
+    cluster.kill(dead);
+    await decide(cluster, { at });
+    expect(decodeCertificate(cluster.node(at[0]!).ledger.blocks.at(-1)!.certificate).round).toBe(0);
+    for (let i = 0; i < 16; i++) {
+      if (inTurn(cluster, 0) !== dead) await decide(cluster, { at, withinMs: 9 });
+      else {
+        const height = top(cluster) + 1;
+        for (const index of at) cluster.submit(index, `for ${height}`);
+        expect(await cluster.until(() => at.every((index) => cluster.heights()[index] === height))).toBe(
+          true,
+        );
+      }
+    }
+    expect(cluster.faults()).toEqual([]);
+  });
+
+  test('has the block without its proposer, who died with it', async () => {
+    const cluster = await quick();
+    const [proposer, reserve] = [inTurn(cluster, 0), inTurn(cluster, 3)];
+    cluster.cut = (from, to) => from === proposer && to === reserve;
+    await decide(cluster, { at: [proposer] });
+    cluster.kill(proposer);
+    expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 2_100)).toBe(true);
+  });
+
+  test('keeps a block that overtakes the one before it', async () => {
+    const cluster = await quick(7);
+    const [proposer, reserve] = [inTurn(cluster, 0), inTurn(cluster, 6)];
+    cluster.heldBackMs = (from, to) => (from === proposer && to === reserve ? 20 : 0);
+    await decide(cluster, { at: [inTurn(cluster, 1)] });
+    await decide(cluster);
+    expect([silent(cluster).includes(reserve), cluster.codes]).toEqual([true, []]);
+  });
+
+  test('is given the block by a proposer that lost its patience when the others had not', async () => {
+    const cluster = await quick();
+    const proposer = inTurn(cluster, 0);
+    const [one, other] = [inTurn(cluster, 1), inTurn(cluster, 2)];
+    // All that the reserve says comes too late, so it hears the proposer alone.
+    cluster.cut = (from) => from !== proposer && from !== one && from !== other;
+    const begun = cluster.now;
+    cluster.heldBackMs = () => (cluster.now === begun ? RESERVE_PATIENCE_MS : 0);
+    await decide(cluster);
+    expect(silent(cluster)).toEqual([]);
+  });
+
+  test.each([4, 7])('changes nothing of what %i agree on, whatever dies, is cut or is late', async (n) => {
+    for (let seed = 1; seed <= 24 / n; seed++) {
+      const cluster = await quick(n, seed);
+      const { random } = cluster;
+      for (let step = 0; step < 8; step++) {
+        const [victim, other, lateMs] = [random.below(n), random.below(n), random.below(60)];
+        cluster.submit(inTurn(cluster, 0), `trouble ${step}`);
+        await cluster.run(random.below(8));
+        const trouble = random.below(3);
+        if (trouble === 0) cluster.kill(victim);
+        else if (trouble === 1) cluster.cut = (from, to) => from === victim && to !== other;
+        else cluster.heldBackMs = (from, to) => (from === victim || to === other ? lateMs : 0);
+        await cluster.run(random.below(80));
+        [cluster.cut, cluster.heldBackMs] = [() => false, () => 0];
+        if (trouble === 0) await cluster.start(victim);
+        const isCalm = (): boolean =>
+          new Set(cluster.heights()).size === 1 &&
+          cluster.nodes.every(
+            ({ ledger, driver }) => !ledger.hasWork() && driver?.status().abstains === false,
+          );
+        expect(await cluster.until(isCalm, 20_000), `seed ${seed}`).toBe(true);
+        for (let i = 0; i < n + 3; i++) await decide(cluster, { withinMs: 5_000 });
+      }
+      expect(cluster.faults(), `seed ${seed}`).toEqual([]);
+    }
+  });
+});
+
+test('a node that was too far behind to keep the votes of the newest block has it in a moment, not after the next tick', async () => {
+  const cluster = await quick();
+  const late = inTurn(cluster, 3);
+  const at = everybody(cluster).filter((index) => index !== late);
+  const bytes = RESERVE_BLOCK_BYTES_MAX;
+  // It lacks the commits of the first block, keeps the votes of the second and drops those of the third.
+  const first = inTurn(cluster, 0);
+  cluster.cut = (from, to) => to === late && from !== first;
+  await decide(cluster, { at, bytes });
+  cluster.cut = () => false;
+  await decide(cluster, { at, bytes });
+  await decide(cluster, { at, bytes });
+  expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 200)).toBe(true);
+});
