@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { equalBytes } from '#crypto';
-import { TransactionRelay, TRANSACTIONS_TOPIC } from '#node/runtime';
+import { Gathering, TransactionRelay, TRANSACTIONS_TOPIC } from '#node/runtime';
 import { SubmissionLog } from '#storage';
 import type { Member } from './member.ts';
 import type { Parts } from './parts.ts';
@@ -8,9 +8,11 @@ import type { Parts } from './parts.ts';
 /** The ways of a transaction from where it is submitted to the block that takes it. */
 export function openRelay(
   { clock, config, keys }: Member,
-  parts: Pick<Parts, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'>,
+  parts: Pick<Parts, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'files'> & {
+    gathering: Gathering;
+  },
 ): TransactionRelay {
-  const { files, store, application, network, driver, roster } = parts;
+  const { files, store, application, network, driver, roster, gathering } = parts;
   const relay = new TransactionRelay({
     self: keys.id,
     mempool: application.mempool,
@@ -19,16 +21,29 @@ export function openRelay(
     clock,
     link: network.handover,
     openBlock: () => driver.openBlock(),
+    isGathering: () => gathering.isOn(),
     hashOf: (wire) => application.decode(wire).hash,
     publish: (bytes) => network.gossip.publish(TRANSACTIONS_TOPIC, bytes),
     reachesAll: () => {
       const others = roster.peers().filter(({ id }) => !equalBytes(id, keys.id));
       return network.connected().length === others.length;
     },
-    notifyWork: () => driver.notifyWork(),
+    notifyWork: (from) => driver.notifyWork(from),
   });
-  network.handover.onMessage((_from, bytes) => relay.handover.receive(bytes));
+  network.handover.onMessage((from, bytes) => relay.handover.receive(bytes, from));
   driver.onLock(({ transactions }) => relay.handover.locked(transactions));
   driver.onCommit(() => relay.handover.committed());
   return relay;
+}
+
+/** Lets a block wait for those who send one transaction after the other. */
+export function openGathering(
+  { clock }: Member,
+  { application, files }: Pick<Parts, 'application' | 'files'>,
+  notifyWork: () => void,
+): Gathering {
+  const hasSender = (sender: string): boolean => application.mempool.hasSender(sender);
+  const gathering = files.adopt(new Gathering({ clock, hasSender, notifyWork }), (it) => it.stop());
+  application.onCommit(({ events }) => gathering.committed(events));
+  return gathering;
 }

@@ -40,7 +40,7 @@ import { openCopies, openRetention, openUpkeep } from './open-copies.ts';
 import { openJoining } from './open-joining.ts';
 import type { JoiningParts } from './open-joining.ts';
 import { openLists } from './open-lists.ts';
-import { openRelay } from './open-relay.ts';
+import { openGathering, openRelay } from './open-relay.ts';
 import { Roster, withId } from './roster.ts';
 import { RulesTalk } from './rules-talk.ts';
 import { nodeVersion } from './version.ts';
@@ -95,12 +95,11 @@ export async function openParts(member: Member): Promise<Parts> {
   const disk = new DiskSpace(dataDir);
   const later = { driver: () => driver, walkers };
   const joining = openJoining(member, { application, store, network, roster, gate, disk, ...later });
-  const driver = openDriver(member, {
-    application: judgingInParts(application, joining.changes),
-    network,
-    journal,
-  });
-  const relay = openRelay(member, { files, store, application, network, driver, roster });
+  const gathering = openGathering(member, { application, files }, () => driver.notifyWork());
+  const hasWork = (): boolean => application.hasWork() && !gathering.isOn();
+  const judging = { ...judgingInParts(application, joining.changes), hasWork };
+  const driver = openDriver(member, { application: judging, network, journal });
+  const relay = openRelay(member, { files, store, application, network, driver, roster, gathering });
   const attachments = openAttachments(member, { store, network, isErased });
   // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();

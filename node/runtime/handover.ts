@@ -12,17 +12,23 @@ export const HANDOVER_PATIENCE_MS = 200;
 /** So does what more proposers than this were given: it waits for an earlier one of its sender, or the blocks are full. */
 export const HANDOVERS_MAX = 3;
 
+/** While a block waits for more, its proposer is sent what has come in so long a time. */
+export const HANDOVER_AGAIN_MS = 4;
+
 export interface HandoverInit {
   readonly self: Uint8Array;
   readonly mempool: Mempool;
   readonly clock: Clock;
   readonly link: { reaches(node: Uint8Array): boolean; send(to: Uint8Array, bytes: Uint8Array): void };
   openBlock(): OpenBlock | undefined;
+  /** The next block waits for more, see `Gathering`. */
+  isGathering(): boolean;
   /** The id of a transaction in a block. */
   hashOf(wire: Uint8Array): Uint8Array;
   /** Tells every member of these. */
   spread(wires: Uint8Array[]): void;
-  notifyWork(): void;
+  /** `from` is the member at which somebody waits for it. */
+  notifyWork(from?: Uint8Array): void;
 }
 
 interface Waiting {
@@ -30,11 +36,13 @@ interface Waiting {
   readonly wire: Uint8Array;
   /** How many proposers were given it. */
   times: number;
+  /** The height of the last of them. */
+  height: number;
 }
 
 /**
- * Brings what is submitted here to the proposer of the next block alone, in one message for each block. The other members
- * see a transaction first in its block, and judge it once: telling all of each costs more than agreeing on it.
+ * Brings what is submitted here to the proposer of the next block alone, in one message unless that block waits for more. The
+ * other members see a transaction first in its block, and judge it once: telling all of each costs more than agreeing on it.
  */
 export class Handover {
   readonly #init: HandoverInit;
@@ -49,6 +57,7 @@ export class Handover {
   /** The newest height whose proposer was sent something. */
   #height = 0;
   #cancel: (() => void) | undefined;
+  #cancelAgain: (() => void) | undefined;
 
   constructor(init: HandoverInit) {
     this.#init = init;
@@ -56,13 +65,14 @@ export class Handover {
 
   stop(): void {
     this.#cancel?.();
+    this.#cancelAgain?.();
     // No timer is set any more.
-    this.#cancel = () => undefined;
+    this.#cancel = this.#cancelAgain = () => undefined;
   }
 
   /** A transaction that has just entered the mempool here. */
   add(hash: Uint8Array, wire: Uint8Array): void {
-    this.#own.push({ hash, wire, times: 0 });
+    this.#own.push({ hash, wire, times: 0, height: 0 });
     this.#watch();
     this.#send();
   }
@@ -90,7 +100,7 @@ export class Handover {
   }
 
   /** What another member hands to this one. It goes no further from here. */
-  receive(bytes: Uint8Array): void {
+  receive(bytes: Uint8Array, from?: Uint8Array): void {
     const before = this.#taken.length;
     for (const wire of decodeBatch(bytes)?.transactions ?? []) {
       const admission = this.#init.mempool.admit(wire, false);
@@ -101,25 +111,34 @@ export class Handover {
     }
     if (this.#taken.length === before) return;
     this.#watch();
-    this.#init.notifyWork();
+    this.#init.notifyWork(from);
   }
 
-  #send(): void {
+  #send(isAgain = false): void {
     if (this.#own.length === 0) return;
     const { self, link } = this.#init;
     const open = this.#init.openBlock();
     if (open === undefined) return this.#spread(this.#own.splice(0));
-    if (!open.isNear || open.height <= this.#height || equalBytes(open.proposer, self)) return;
+    if (!open.isNear || equalBytes(open.proposer, self)) return;
+    if (open.height <= this.#height && !isAgain) return this.#sendLater();
     // An earlier release, or one that is away: then all have to know that something waits, and end its round.
     if (!link.reaches(open.proposer)) return this.#spread(this.#own.splice(0));
     // By identity: should the block have another copy of one, that is sent in vain.
     const proposed = new Set(this.#proposed.map((wire) => this.#init.hashOf(wire)));
-    const due = this.#own.filter(({ hash }) => !proposed.has(hash));
-    for (const waiting of due) waiting.times += 1;
+    const due = this.#own.filter(({ hash, height }) => height < open.height && !proposed.has(hash));
+    for (const waiting of due) [waiting.times, waiting.height] = [waiting.times + 1, open.height];
     const queue = due.map(({ wire }) => wire);
     if (queue.length > 0) this.#height = open.height;
     while (queue.length > 0)
       link.send(open.proposer, encodeBatch({ transactions: takeBatch(queue), isEverywhere: false }));
+  }
+
+  #sendLater(): void {
+    if (this.#cancelAgain !== undefined || !this.#init.isGathering()) return;
+    this.#cancelAgain = this.#init.clock.setTimeout(() => {
+      this.#cancelAgain = undefined;
+      this.#send(true);
+    }, HANDOVER_AGAIN_MS);
   }
 
   #spread(waiting: readonly Waiting[]): void {

@@ -37,6 +37,7 @@ export type { RulesGate } from './rules-gate.ts';
 export { retentionsOf } from './retention-rules.ts';
 export { ServingGate } from './serving-gate.ts';
 export { setChanges } from './set-changes.ts';
+export { Gathering } from './gathering.ts';
 export { judgingInParts } from './signatures-ahead.ts';
 export { START_REFUSED_CODES, StartRefused } from './start-refused.ts';
 export type { StartRefusedCode } from './start-refused.ts';

@@ -24,6 +24,7 @@ class Node {
   open: OpenBlock | undefined;
   reachesAll = true;
   reachesProposer = true;
+  isGathering = false;
   works = 0;
   #nowMs = 0;
   readonly #timers = new Set<{ atMs: number; run: () => void }>();
@@ -53,6 +54,7 @@ class Node {
         send: (to, bytes) => void this.handed.push({ to, bytes }),
       },
       openBlock: () => this.open,
+      isGathering: () => this.isGathering,
       hashOf: (wire) => decoder.decode(wire).hash,
       publish: (bytes) => Promise.resolve(void this.gossiped.push(bytes)),
       reachesAll: () => this.reachesAll,
@@ -119,6 +121,20 @@ describe('the way to the next proposer', () => {
     node.relay.handover.locked([a!.slice()]);
     node.commit(chain, [a!], near(2, THIRD));
     expect(node.handed.slice(1).map((one) => [one.to, wiresIn(one.bytes)])).toEqual([[THIRD, [b, c, d]]]);
+  });
+
+  test('what comes later follows only while the block waits for more: in one message, and each once', async () => {
+    const chain = standardConsortium();
+    const node = new Node(chain);
+    node.open = near(1, SECOND);
+    const [a, b, c] = [0, 1, 2].map((i) => report(chain, 'alice', { nonce: chain.nonce('alice') + i }));
+    for (const wire of [a!, b!]) node.relay.submit(wire);
+    await node.pass(20);
+    expect(node.handed).toHaveLength(1);
+    node.isGathering = true;
+    node.relay.submit(c!);
+    await node.pass(20);
+    expect(node.handed.map(({ bytes }) => wiresIn(bytes))).toEqual([[a], [b, c]]);
   });
 
   test('a node that is next itself sends nothing, and hands on what its block left out', () => {
