@@ -44,6 +44,8 @@ const FIRST_PORT = Number(process.argv[4] ?? 20_000);
 const SENDERS = 64;
 /** Of each load, before it is measured: nodes run for months, and what they do all day is compiled by then. etcd has the same. */
 const WARM_ROUNDS = 2;
+/** A shared machine changes its speed by a third from one minute to the next: ours and etcd take turns, so that both feel the same. */
+const TURN_SECONDS = 3;
 const RECORDS = 64;
 const TAGS = 8;
 const SEED = 'bench';
@@ -57,8 +59,8 @@ const say = (text: string): void => void process.stdout.write(`${text}\n`);
 // `| head`: the nodes are ended all the same.
 process.stdout.on('error', () => undefined);
 
-const quantile = (times: number[], q: number): string =>
-  (times.toSorted((a, b) => a - b)[Math.floor(times.length * q)] ?? Number.NaN).toFixed(1);
+const quantile = (times: number[], q: number): number =>
+  times.toSorted((a, b) => a - b)[Math.floor(times.length * q)] ?? Number.NaN;
 
 async function height(): Promise<number> {
   const answer = await fetch(`${plan.nodes[0]?.apiUrl}/api/v1/status`);
@@ -66,77 +68,82 @@ async function height(): Promise<number> {
 }
 
 interface Measured {
-  readonly rate: number;
+  readonly seconds: number;
   readonly latencies: number[];
 }
 
-const told = ({ rate, latencies }: Measured): string =>
-  `${rate.toFixed(1)}/s, p50 ${quantile(latencies, 0.5)} ms, p95 ${quantile(latencies, 0.95)} ms, p99 ${quantile(latencies, 0.99)} ms`;
+const rateOf = ({ seconds, latencies }: Measured): number => latencies.length / seconds;
+
+const told = (measured: Measured): string => {
+  const quantiles = [50, 95, 99].map((q) => `p${q} ${quantile(measured.latencies, q / 100).toFixed(1)} ms`);
+  return `${rateOf(measured).toFixed(1)}/s, ${quantiles.join(', ')}`;
+};
+
+const together = (turns: readonly Measured[]): Measured => ({
+  seconds: turns.reduce((sum, { seconds }) => sum + seconds, 0),
+  latencies: turns.flatMap(({ latencies }) => latencies),
+});
+
+/** Runs for so many seconds. */
+type Load = (seconds: number) => Promise<Measured>;
 
 /** Everyone sends, waits for the answer, and sends again, until the time is over. */
-async function closedLoop<T>(
-  senders: readonly T[],
-  work: (sender: T) => Promise<unknown>,
-): Promise<Measured> {
-  const latencies: number[] = [];
-  const begun = performance.now();
-  const until = begun + SECONDS * 1000;
-  await Promise.all(
-    senders.map(async (sender) => {
-      while (performance.now() < until) {
-        const sent = performance.now();
-        await work(sender);
-        latencies.push(performance.now() - sent);
-      }
-    }),
-  );
-  return { rate: latencies.length / ((performance.now() - begun) / 1000), latencies };
+function closedLoop<T>(senders: readonly T[], work: (sender: T) => Promise<unknown>): Load {
+  return async (seconds) => {
+    const latencies: number[] = [];
+    const begun = performance.now();
+    await Promise.all(
+      senders.map(async (sender) => {
+        while (performance.now() < begun + seconds * 1000) {
+          const sent = performance.now();
+          await work(sender);
+          latencies.push(performance.now() - sent);
+        }
+      }),
+    );
+    return { seconds: (performance.now() - begun) / 1000, latencies };
+  };
 }
 
-async function warm<T>(senders: readonly T[], work: (sender: T) => Promise<unknown>): Promise<void> {
-  for (let round = 0; round < WARM_ROUNDS; round += 1) await closedLoop(senders, work);
-}
-
-/** What is answered here is in a block. */
-async function load(
-  senders: readonly Sender[],
-  work: (sender: Sender) => Promise<unknown>,
-): Promise<Measured & { text: string }> {
+/** What is answered in `turns` is in a block. The little that nodes use between their turns counts too. */
+async function withCosts(turns: () => Promise<Measured>): Promise<string> {
   const heightBefore = await height();
   const secondsBefore = processorTimeOf(dataDir);
-  const measured = await closedLoop(senders, work);
+  const measured = await turns();
   const milliseconds = (processorTimeOf(dataDir) - secondsBefore) * 1000;
   const blocks = (await height()) - heightBefore;
   const count = measured.latencies.length;
-  const text = `${told(measured)}, ${(milliseconds / count).toFixed(2)} ms of the processor each (${count} requests in ${blocks} blocks)`;
-  return { ...measured, text };
+  return `${told(measured)}, ${(milliseconds / count).toFixed(2)} ms of the processor each (${count} requests in ${blocks} blocks)`;
 }
 
-/** The same loads on etcd, and how much of its rate and how many times its latency ours are. */
-async function compare(
-  bytes: number,
-  ours: readonly { outstanding: number; measured: Measured }[],
-): Promise<void> {
-  const version = etcdVersion();
-  if (version === undefined) {
-    say('etcd is not installed, nothing to compare with: apt-get install etcd-server');
-    return;
-  }
-  const median = ({ latencies }: Measured): number => Number(quantile(latencies, 0.5));
-  const cluster = await EtcdCluster.open(NODES);
-  try {
-    const put = (sender: { i: number; n: number }): Promise<void> =>
-      cluster.put(sender.i, utf8(`${sender.i}/${sender.n++}`), backend.random(bytes));
-    const sendersOf = (count: number) => Array.from({ length: count }, (_, i) => ({ i, n: 0 }));
-    for (const { outstanding, measured } of ours) {
-      await warm(sendersOf(outstanding), put);
-      const theirs = await closedLoop(sendersOf(outstanding), put);
-      const ratios = `ours: ${(measured.rate / theirs.rate).toFixed(2)} of its rate, ${(median(measured) / median(theirs)).toFixed(2)} times its p50`;
-      say(`etcd ${version}, ${NODES} members, ${outstanding} outstanding: ${told(theirs)}; ${ratios}`);
+/** One load on both, and how much of etcd's rate and how many times its latency ours are. */
+async function compare(name: string, ours: Load, theirs: Load | undefined): Promise<void> {
+  await theirs?.(WARM_ROUNDS * SECONDS);
+  await ours(WARM_ROUNDS * SECONDS);
+  const [ourTurns, theirTurns]: [Measured[], Measured[]] = [[], []];
+  const count = Math.ceil(SECONDS / TURN_SECONDS);
+  const text = await withCosts(async () => {
+    for (let turn = 0; turn < count; turn += 1) {
+      ourTurns.push(await ours(SECONDS / count));
+      if (theirs !== undefined) theirTurns.push(await theirs(SECONDS / count));
     }
-  } finally {
-    await cluster.close();
-  }
+    return together(ourTurns);
+  });
+  say(`${name}: ${text}`);
+  if (theirs === undefined) return;
+  const [our, their] = [together(ourTurns), together(theirTurns)];
+  const times = quantile(our.latencies, 0.5) / quantile(their.latencies, 0.5);
+  say(
+    `  etcd: ${told(their)}; ours: ${(rateOf(our) / rateOf(their)).toFixed(2)} of its rate, ${times.toFixed(2)} times its p50`,
+  );
+}
+
+/** Values of so many bytes, each under a new key. */
+function putsTo(cluster: EtcdCluster, outstanding: number, bytes: number): Load {
+  const senders = Array.from({ length: outstanding }, (_, i) => ({ i, n: 0 }));
+  return closedLoop(senders, (sender) =>
+    cluster.put(sender.i, utf8(`${outstanding}/${sender.i}/${sender.n++}`), backend.random(bytes)),
+  );
 }
 
 function memory(): string {
@@ -202,7 +209,7 @@ async function provenReads(sender: Sender, count: number): Promise<string> {
     times.push(performance.now() - begun);
     if (values === undefined) throw new Error('no values');
   }
-  return `p50 ${quantile(times, 0.5)} ms, p95 ${quantile(times, 0.95)} ms`;
+  return `p50 ${quantile(times, 0.5).toFixed(1)} ms, p95 ${quantile(times, 0.95).toFixed(1)} ms`;
 }
 
 try {
@@ -222,18 +229,32 @@ try {
   const size = first.report().length;
   first.nonce -= 1;
   say(`transactions of ${size} bytes, ${plan.nodes.length} nodes`);
-  await warm(patients, report);
-  const many = await load(patients, report);
-  say(`${SENDERS} outstanding: ${many.text}`);
-  await warm([first], report);
-  const single = await load([first], report);
-  say(`1 outstanding:  ${single.text}`);
+  const version = etcdVersion();
+  say(
+    version === undefined
+      ? 'etcd is not installed, nothing to compare with: apt-get install etcd-server'
+      : `etcd ${version}, ${NODES} members`,
+  );
+  const cluster = version === undefined ? undefined : await EtcdCluster.open(NODES);
+  try {
+    for (const senders of [patients, [first]]) {
+      const { length } = senders;
+      await compare(
+        `${length} outstanding`,
+        closedLoop(senders, report),
+        cluster && putsTo(cluster, length, size),
+      );
+    }
+  } finally {
+    await cluster?.close();
+  }
   const lanes = new Map(patients.map((patient) => [patient, { next: 0 }]));
-  const anchors = await load(patients.slice(0, 16), (sender) =>
+  const anchoring = closedLoop(patients.slice(0, 16), (sender) =>
     anchor(sender, lanes.get(sender) ?? { next: 0 }),
   );
+  const anchors = await withCosts(() => anchoring(SECONDS));
   say(
-    `anchors of ${RECORDS} records with ${TAGS} tags, 16 outstanding: ${anchors.text}; records: ${posted.length}`,
+    `anchors of ${RECORDS} records with ${TAGS} tags, 16 outstanding: ${anchors}; records: ${posted.length}`,
   );
   for (const count of [1, 10, 300]) {
     say(
@@ -241,11 +262,6 @@ try {
     );
   }
   say(`memory of a node, after the load: ${memory()}`);
-  await endNodes(dataDir);
-  await compare(size, [
-    { outstanding: SENDERS, measured: many },
-    { outstanding: 1, measured: single },
-  ]);
 } finally {
   if (readState(dataDir) !== undefined) await endNodes(dataDir);
   rmSync(dataDir, { recursive: true, force: true });
