@@ -17,7 +17,7 @@ import { planDevnet } from './plan.ts';
 import type { DevnetPlan, NodePlan } from './plan.ts';
 import { poll } from './poll.ts';
 import { genesisFile } from './prepare.ts';
-import { viewNodes } from './readiness.ts';
+import { requireAlive, viewNodes } from './readiness.ts';
 import { nodeRootOf, personRootOf } from './seeded-keys.ts';
 import { requireState, writeState } from './state-file.ts';
 import { dataDirOf } from './up.ts';
@@ -180,6 +180,7 @@ async function waitMember(
   const came = await poll(
     async () => {
       const view = (await viewNodes(dataDir)).find(({ node }) => node.name === name);
+      if (view !== undefined) requireAlive(dataDir, view);
       if (view?.answers !== true || view.status.height < fromHeight - 1) return undefined;
       return view.status.validators.some(({ self }) => self) && view.status.condition === 'working'
         ? true

@@ -20,8 +20,8 @@ export async function requireFreePorts(plan: DevnetPlan): Promise<void> {
 }
 
 /**
- * The first base port from the default on whose whole block is free. Its last port, which no node uses, stays taken while
- * this process lives: who looks at the same time finds another block. @throws DevnetError `ports-taken`
+ * The first base port from the default on whose whole block is free. The last port of each node, which it does not use, stays
+ * taken while this process lives: who looks meanwhile, for any number of nodes, finds another block. @throws DevnetError `ports-taken`
  */
 export async function findFreeBasePort(nodes: number, from: number = BASE_PORT_DEFAULT): Promise<number> {
   const stride = nodes * PORTS_PER_NODE;
@@ -31,9 +31,18 @@ export async function findFreeBasePort(nodes: number, from: number = BASE_PORT_D
     const free = await Promise.all(
       portsOf(planDevnet({ seed: '', nodes, basePort })).map(({ port }) => isFree(port)),
     );
-    if (free.every(Boolean) && (await listen(basePort + stride - 1)) !== undefined) return basePort;
+    if (free.every(Boolean) && (await reserve(basePort, nodes))) return basePort;
   }
   throw new DevnetError('ports-taken', ['no free block of ports was found']);
+}
+
+/** For all nodes or for none. */
+async function reserve(basePort: number, nodes: number): Promise<boolean> {
+  const ports = Array.from({ length: nodes }, (_, node) => basePort + (node + 1) * PORTS_PER_NODE - 1);
+  const servers = await Promise.all(ports.map(listen));
+  if (!servers.includes(undefined)) return true;
+  for (const server of servers) server?.close();
+  return false;
 }
 
 async function isFree(port: number): Promise<boolean> {

@@ -34,6 +34,15 @@ export async function viewNodes(dataDir: string, timeoutMs: number = STATUS_TIME
   );
 }
 
+/** For a node that is waited for. @throws DevnetError `node-ended` with its last words */
+export function requireAlive(dataDir: string, { node, process }: NodeView): void {
+  if (process !== 'gone') return;
+  throw new DevnetError('node-ended', [
+    `${node.name} ended before it was ready; its last words:`,
+    ...lastWords(dataDir, node.name),
+  ]);
+}
+
 /**
  * Waits until the named nodes answer, agree on the chain and see each other.
  *
@@ -57,12 +66,7 @@ export async function waitReady(
       newest = (await viewNodes(dataDir)).filter((view) => names.includes(view.node.name));
       const statuses: NodeStatus[] = [];
       for (const view of newest) {
-        if (view.process === 'gone') {
-          throw new DevnetError('node-ended', [
-            `${view.node.name} ended before it was ready; its last words:`,
-            ...lastWords(dataDir, view.node.name),
-          ]);
-        }
+        requireAlive(dataDir, view);
         if (!view.answers || !isReady(view.status, names)) continue;
         statuses.push(view.status);
         if (!told.has(view.node.name)) {

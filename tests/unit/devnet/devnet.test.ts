@@ -119,6 +119,11 @@ describe('ports', () => {
       server.close();
     }
   });
+
+  it('gives nobody the ports of a node that is still to join another network', async () => {
+    const five = await findFreeBasePort(5, 21_500);
+    expect(await findFreeBasePort(4, five)).toBeGreaterThanOrEqual(five + 50);
+  });
 });
 
 describe('processes', () => {
