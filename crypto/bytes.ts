@@ -94,7 +94,7 @@ const NO_VALUE = 0xff;
 const HEX = '0123456789abcdef';
 const HEX_LETTERS = encoder.encode(HEX);
 const HEX_VALUES = valuesOf(HEX);
-/** For every call: a list that grows from nothing takes twenty times the memory of its text. */
+/** For every call: a list that grows from nothing takes many times the memory of its text. */
 const hexLetters: number[] = [];
 
 /** Lowercase hex (RFC 4648, 8), two letters a byte. Never throws. */

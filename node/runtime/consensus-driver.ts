@@ -121,9 +121,10 @@ class Driver implements ConsensusDriver {
 
   async stop(): Promise<void> {
     this.#state = 'stopped';
-    for (const cancel of this.#timers.values()) cancel();
     this.#inbox.clear();
     await this.#running;
+    // Last: a commit that was under way may have set one, which would send into a network that is gone.
+    for (const cancel of this.#timers.values()) cancel();
   }
 
   notifyWork(from?: Uint8Array): void {

@@ -183,3 +183,28 @@ test('a node that was too far behind to keep the votes of the newest block has i
   await decide(cluster, { at, bytes });
   expect(await cluster.until(() => new Set(cluster.heights()).size === 1, 200)).toBe(true);
 });
+
+test('a driver that is stopped in the middle of a commit sends nothing afterwards', async () => {
+  const cluster = await quick();
+  const late = inTurn(cluster, 3);
+  const { driver, ledger } = cluster.node(late);
+  const at = everybody(cluster).filter((index) => index !== late);
+  const [first, last] = [inTurn(cluster, 0), top(cluster) + 2];
+  const commit = ledger.commit.bind(ledger);
+  let stopped: Promise<void> | undefined;
+  // Next it would ask for the block whose votes it has dropped.
+  ledger.commit = async (block, certificate) => {
+    await commit(block, certificate);
+    if (block.header.height === last) stopped = driver?.stop();
+  };
+  cluster.cut = (from, to) => to === late && from !== first;
+  for (let i = 0; i < 3; i++) {
+    await decide(cluster, { at, bytes: RESERVE_BLOCK_BYTES_MAX });
+    cluster.cut = () => false;
+  }
+  expect(await cluster.until(() => stopped !== undefined, 200)).toBe(true);
+  const senders: number[] = [];
+  cluster.cut = (from) => senders.push(from) < 0;
+  await cluster.run(2_000);
+  expect(new Set(senders)).toEqual(new Set(at));
+});
