@@ -2,6 +2,7 @@ import type { PeerId } from '@libp2p/interface';
 import { peerIdFromString } from '@libp2p/peer-id';
 import { multiaddr } from '@multiformats/multiaddr';
 import type { Multiaddr } from '@multiformats/multiaddr';
+import { toHex } from '#crypto';
 import type { Member, NodeId } from './network.ts';
 
 /** A member with its libp2p forms parsed. */
@@ -66,7 +67,7 @@ export class Membership {
 
 /** Hex of a node id. */
 export function nodeKey(node: NodeId): string {
-  return Buffer.from(node).toString('hex');
+  return toHex(node);
 }
 
 function parse(member: Member): KnownMember | undefined {

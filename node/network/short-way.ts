@@ -1,6 +1,6 @@
-import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { MessageStream } from '@libp2p/interface';
+import { readFirst, writeAtOnce } from './bare-socket.ts';
 
 /**
  * A short message goes through three streams of libp2p on each side, TCP, Noise and Yamux, and each of them queues it and tells of
@@ -19,7 +19,6 @@ interface Link extends MessageStream {
 
 export interface TcpLink extends Link {
   readonly socket: Socket;
-  onData(bytes: Uint8Array): void;
 }
 
 export interface NoiseLink extends Link {
@@ -66,15 +65,6 @@ const NOISE_LENGTH_BYTES = 2;
 /** Version, type and flags, all zero in a plain frame of data (4) | stream (4) | length (4). */
 const YAMUX_HEADER_BYTES = 12;
 
-const uncork = (socket: Socket): void => socket.uncork();
-
-/** What is written in this turn of the event loop leaves as one. */
-export function corkForThisTurn(socket: Socket): void {
-  if (socket.writableCorked > 0) return;
-  socket.cork();
-  process.nextTick(uncork, socket);
-}
-
 const takes = (link: Link): boolean =>
   link.writeStatus === 'writable' && link.writeBufferLength === 0 && !link.writableNeedsDrain;
 const gives = (link: Link): boolean => link.readStatus === 'readable' && link.readBufferLength === 0;
@@ -103,20 +93,6 @@ export function sendShortWay(stream: YamuxStream, muxer: YamuxMuxer, link: Noise
   };
 }
 
-/** Past the socket's own queue while that is empty, where the system has a descriptor for it: Windows has none. */
-function writeAtOnce(socket: Socket, frame: Buffer): void {
-  const fd = (socket as Socket & { _handle?: { fd?: number } | null })._handle?.fd ?? -1;
-  let done = 0;
-  try {
-    if (fd >= 0 && socket.writableLength === 0 && socket.writable) done = writeSync(fd, frame);
-  } catch {
-    // The system has no room, or the link is broken: the socket finds the same, and deals with it.
-  }
-  if (done === frame.length) return;
-  corkForThisTurn(socket);
-  socket.write(frame.subarray(done));
-}
-
 /** As listening for `message`, but what has not had to wait comes without an event. The stream has no other reader. */
 export function onData(stream: MessageStream, take: (data: Data) => void): void {
   const link = stream as Link;
@@ -128,23 +104,29 @@ export function onData(stream: MessageStream, take: (data: Data) => void): void 
 /** Hands the frames of Noise that come whole from the socket to the muxer. */
 export function receiveShortWay(muxer: YamuxMuxer, link: NoiseLink): void {
   const { stream: tcp, handshake, decoder } = link;
-  const queue = tcp.onData.bind(tcp);
-  tcp.onData = (bytes) => {
+  readFirst(tcp.socket, (bytes, length) => {
     let at = 0;
-    while (decoder.buffer.length === 0 && muxer.status === 'open' && gives(link) && gives(tcp)) {
+    while (
+      at < length &&
+      decoder.buffer.length === 0 &&
+      muxer.status === 'open' &&
+      gives(link) &&
+      gives(tcp)
+    ) {
       const from = at + NOISE_LENGTH_BYTES;
       const to = from + (((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0));
-      if (to === from || to > bytes.length) break;
+      if (to === from || to > length) break;
       try {
         demultiplex(muxer, handshake.decrypt(bytes.subarray(from, to)).subarray());
       } catch (error) {
         muxer.abort(error);
-        return link.abort(error as Error);
+        link.abort(error as Error);
+        return length;
       }
       at = to;
     }
-    if (at < bytes.length) queue(bytes.subarray(at));
-  };
+    return at;
+  });
 }
 
 function demultiplex(muxer: YamuxMuxer, plain: Uint8Array): void {

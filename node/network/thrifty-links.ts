@@ -1,6 +1,7 @@
 import type { ConnectionProtector, MessageStream } from '@libp2p/interface';
 import type { yamux } from '@libp2p/yamux';
-import { corkForThisTurn, ESTABLISHED, receiveShortWay, sendShortWay } from './short-way.ts';
+import { corkForThisTurn } from './bare-socket.ts';
+import { ESTABLISHED, receiveShortWay, sendShortWay } from './short-way.ts';
 import type { NoiseLink, TcpLink, YamuxMuxer, YamuxStream } from './short-way.ts';
 
 type YamuxFactory = ReturnType<typeof yamux>;

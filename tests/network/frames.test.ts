@@ -265,11 +265,13 @@ describe('thrifty links', () => {
       };
       await send(1);
       const writes = [vi.spyOn(Socket.prototype, '_write'), vi.spyOn(Socket.prototype, '_writev')];
-      const reads = vi.spyOn(Socket.prototype, 'push');
+      // A socket puts off its time-out with each read.
+      const reads = vi.spyOn(Socket.prototype as Socket & { _unrefTimer(): void }, '_unrefTimer');
+      const queued = vi.spyOn(Socket.prototype, 'push');
       const error = vi.fn((Kind: typeof RangeError, _this: unknown, [text]: string[]) => new Kind(text));
       vi.stubGlobal('RangeError', new Proxy(RangeError, { apply: error }));
       for (let i = 0; i < 20; i++) await send(1000);
-      expect(reads).toHaveBeenCalledTimes(20);
+      expect([reads.mock.calls.length, queued.mock.calls.length]).toEqual([20, 0]);
       // Past the queue of the socket: this fails when the runtime no longer shows its descriptor.
       expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBe(0);
       expect(error).not.toHaveBeenCalled();
