@@ -102,7 +102,7 @@ export function toHex(bytes: Uint8Array): string {
   const half = bytes.length >> 1;
   // More than an engine takes as arguments.
   if (half > 4096) return toHex(bytes.subarray(0, half)) + toHex(bytes.subarray(half));
-  hexLetters.length = 2 * bytes.length;
+  if (hexLetters.length !== 2 * bytes.length) hexLetters.length = 2 * bytes.length;
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] ?? 0;
     hexLetters[2 * i] = HEX_LETTERS[byte >> 4] ?? 0;

@@ -1,21 +1,29 @@
 import type { Backend, SignatureKeyPair } from '#crypto';
 
-/** The newest so many at least, and twice that at most: the votes of a height and the transactions of a large block. */
-export const SIGNATURES_REMEMBERED = 1024;
-const MESSAGE_BYTES = 32;
+/** Places for one each. The votes of a height are needed at the next, and few of them fall on the same place. */
+export const SIGNATURES_REMEMBERED = 2048;
+const [SIGNATURE_BYTES, MESSAGE_BYTES, KEY_BYTES] = [64, 32, 32];
+/** A byte that says whether the place is taken, then signature, message and key. */
+const [SIGNATURE_AT, MESSAGE_AT, KEY_AT, PLACE_BYTES] = [1, 65, 97, 129];
 
 /**
  * The same backend, which does not check again what it found good lately, or made itself with the key `own`: votes come back
  * in the certificate of their block, in the next proposal and in its block. Whole signature, message and key must be the same.
- * What was refused is checked anew.
+ * What was refused, or has lost its place to another, is checked anew.
  */
 export function rememberingSignatures(backend: Backend, own?: SignatureKeyPair): Backend {
-  // Two generations: taking the oldest out of one set walks over the places of all that were taken out before.
-  let [newer, older] = [new Set<string>(), new Set<string>()];
-  const remember = (name: string | undefined): void => {
-    if (name === undefined) return;
-    if (newer.size >= SIGNATURES_REMEMBERED) [newer, older] = [new Set(), newer];
-    newer.add(name);
+  const places = new Uint8Array(SIGNATURES_REMEMBERED * PLACE_BYTES);
+  const isAt = (at: number, bytes: Uint8Array): boolean => {
+    for (let i = 0; i < bytes.length; i++) if (places[at + i] !== bytes[i]) return false;
+    return true;
+  };
+  const remember = (signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): void => {
+    const at = placeOf(signature, message, publicKey);
+    if (at === undefined) return;
+    places[at] = 1;
+    places.set(signature, at + SIGNATURE_AT);
+    places.set(message, at + MESSAGE_AT);
+    places.set(publicKey, at + KEY_AT);
   };
   const { signatures } = backend;
   return {
@@ -24,28 +32,32 @@ export function rememberingSignatures(backend: Backend, own?: SignatureKeyPair):
       keyPair: (seed) => signatures.keyPair(seed),
       sign: (message, secretKey) => {
         const signature = signatures.sign(message, secretKey);
-        if (secretKey === own?.secretKey) remember(nameOf(signature, message, own.publicKey));
+        if (secretKey === own?.secretKey) remember(signature, message, own.publicKey);
         return signature;
       },
       verify: (signature, message, publicKey) => {
-        const name = nameOf(signature, message, publicKey);
-        if (name !== undefined && (newer.has(name) || older.has(name))) return true;
+        const at = placeOf(signature, message, publicKey);
+        const isKnown =
+          at !== undefined &&
+          places[at] === 1 &&
+          isAt(at + SIGNATURE_AT, signature) &&
+          isAt(at + MESSAGE_AT, message) &&
+          isAt(at + KEY_AT, publicKey);
+        if (isKnown) return true;
         if (!signatures.verify(signature, message, publicKey)) return false;
-        remember(name);
+        remember(signature, message, publicKey);
         return true;
       },
     },
   };
 }
 
-const joined = Buffer.alloc(64 + MESSAGE_BYTES + 32);
-
-/** Undefined for other sizes than those of a signed hash. */
-function nameOf(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): string | undefined {
-  if (signature.length !== 64 || message.length !== MESSAGE_BYTES || publicKey.length !== 32)
-    return undefined;
-  joined.set(signature, 0);
-  joined.set(message, 64);
-  joined.set(publicKey, 64 + MESSAGE_BYTES);
-  return joined.toString('latin1');
+/** A signature begins with a point that looks random. Undefined for other sizes than those of a signed hash. */
+function placeOf(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): number | undefined {
+  const fits =
+    signature.length === SIGNATURE_BYTES &&
+    message.length === MESSAGE_BYTES &&
+    publicKey.length === KEY_BYTES;
+  const number = ((signature[1] ?? 0) << 8) | (signature[0] ?? 0);
+  return fits ? (number % SIGNATURES_REMEMBERED) * PLACE_BYTES : undefined;
 }

@@ -10,7 +10,8 @@ export const systemClock: Clock = {
   now: () => Date.now(),
   setTimeout: (fn, ms) => {
     const timer = setTimeout(fn, ms);
-    return () => clearTimeout(timer);
+    // Node drops its list for this duration with the last timer that keeps the process alive, and makes it anew with the next.
+    return () => clearTimeout(timer.unref());
   },
 };
 

@@ -26,13 +26,13 @@ import type {
 } from './consensus-ports.ts';
 import { buildProposal, judgeProposal } from './consensus-proposals.ts';
 import { Seats } from './consensus-seats.ts';
-import { isHeld, verifyCertified } from './consensus-sync.ts';
+import { verifyCertified } from './consensus-sync.ts';
 import type { CertifiedBytes } from './consensus-wire.ts';
 import { ForkWatch } from './fork-watch.ts';
 import type { Fork } from './fork-watch.ts';
 import { errorCode } from './logger.ts';
 import { OwnPast } from './own-past.ts';
-import { signedMessage } from './vote-signing.ts';
+import { VoteSigning } from './vote-signing.ts';
 
 /** T0 of the round timer, and the first pause before stored bytes are repeated. */
 export const ROUND_TIMEOUT_MS = 1_000;
@@ -58,6 +58,7 @@ class Driver implements ConsensusDriver {
   readonly #catchUp: CatchUp;
   readonly #votes: VoteJournal;
   readonly #past: OwnPast;
+  readonly #signing: VoteSigning;
   readonly #inbox = new Inbox();
   readonly #timers = new Map<string, () => void>();
   readonly #onCommit: ((block: Block, certificate: CommitCertificate) => void)[] = [];
@@ -82,6 +83,7 @@ class Driver implements ConsensusDriver {
     this.#forks = new ForkWatch(ports);
     this.#catchUp = new CatchUp(this.#seats.self, this.#seats.voters());
     this.#votes = new VoteJournal(ports);
+    this.#signing = new VoteSigning(ports);
     const parts = { ports, seats: this.#seats, heads: this.#heads, catchUp: this.#catchUp };
     this.#past = new OwnPast({ ...parts, votes: this.#votes });
     this.failure = new Promise((resolve) => (this.#fail = resolve));
@@ -104,6 +106,7 @@ class Driver implements ConsensusDriver {
       forks: this.#forks,
       catchUp: this.#catchUp,
       past: this.#past,
+      signing: this.#signing,
       timers: this.#timers,
       step: (event) => this.#step(event),
       look: () => this.#look(),
@@ -232,7 +235,7 @@ class Driver implements ConsensusDriver {
     for (const effect of this.#core?.step(event) ?? []) {
       if (effect.kind === 'persist') this.#votes.append(effect.record);
       else if (effect.kind === 'sign')
-        this.#step({ kind: 'signed', message: signedMessage(this.#ports, effect.draft) });
+        this.#step({ kind: 'signed', message: this.#signing.sign(effect.draft) });
       else this.#outbox.push(effect);
     }
   }
@@ -293,14 +296,14 @@ class Driver implements ConsensusDriver {
 
   async #commit(proposal: Proposal<BlockBody>, certificate: Certificate): Promise<void> {
     const { application, clock } = this.#ports;
-    const { block } = proposal.body;
+    const { block, bytes } = proposal.body;
     // Right or wrong, this program can not say: what is on its disk stays as it is.
     if (!application.knowsRules()) return;
     const verdict = await application.validate(block, true);
     if (!verdict.ok) throw new ConsensusError('state-diverged', `height ${proposal.height}: ${verdict.code}`);
     const n = this.#seats.seatAt(proposal.height).validatorCount;
     const commitCertificate = commitCertificateOf(certificate, n, quorum(n));
-    await application.commit(block, commitCertificate);
+    await application.commit(block, commitCertificate, bytes);
     await this.#votes.committed();
     this.#catchUp.reached(proposal.height, clock.now());
     this.#catchUp.setVoters(this.#seats.voters());
@@ -325,10 +328,11 @@ class Driver implements ConsensusDriver {
       effect.name === 'round'
         ? { kind: 'timeout', height, round }
         : { kind: 'resend', height, round, count: effect.count };
-    const cancel = this.#ports.clock.setTimeout(() => this.#event(event), effect.afterMs);
-    // Second: with the last timer of a duration the runtime would drop their list, and make it anew.
     this.#timers.get(effect.name)?.();
-    this.#timers.set(effect.name, cancel);
+    this.#timers.set(
+      effect.name,
+      this.#ports.clock.setTimeout(() => this.#event(event), effect.afterMs),
+    );
   }
 
   /** Says where this node is, and looks whether the network is elsewhere or a heartbeat block is due. */
@@ -369,9 +373,9 @@ class Driver implements ConsensusDriver {
         this.#inbox.putBack({ kind: 'range', from, blocks: blocks.slice(position) });
         return;
       }
-      if (isHeld(this.#ports, item)) continue;
-      const { height, hash } = this.#ports.application.head();
       const certified = verifyCertified(this.#ports, item);
+      if (certified === 'held') continue;
+      const { height, hash } = this.#ports.application.head();
       if (certified !== undefined && certified.proposal.height <= height) {
         this.#forks.compare(item, certified);
         continue;

@@ -1,24 +1,7 @@
-import { CryptoError, DOMAIN, toHex, verifyTagged } from '#crypto';
+import { CryptoError, toHex } from '#crypto';
 import { bodyMatchesHeader, ConsensusError, decodeCertificate } from '#consensus';
-import type { ValidatorSet } from '#consensus';
-import {
-  blockHashOf,
-  decodeMessage,
-  decodeProposal,
-  encodeMessage,
-  signedBytesOf,
-  verifyMessage,
-} from '#consensus/pbft';
-import type {
-  BlockBody,
-  CatchUp,
-  Event,
-  Message,
-  PbftCore,
-  Rules,
-  SignedVote,
-  Verifier,
-} from '#consensus/pbft';
+import { blockHashOf, decodeMessage, decodeProposal, encodeMessage, verifyMessage } from '#consensus/pbft';
+import type { BlockBody, CatchUp, Event, Message, PbftCore, Rules, SignedVote } from '#consensus/pbft';
 import { AwaitedBlocks } from './awaited-blocks.ts';
 import type { HeadStatements } from './consensus-heads.ts';
 import type { ConsensusPorts } from './consensus-ports.ts';
@@ -30,6 +13,7 @@ import type { ForkWatch } from './fork-watch.ts';
 import { decodeWire, encodeWire } from './consensus-wire.ts';
 import type { CertifiedBytes, WireMessage } from './consensus-wire.ts';
 import { errorCode } from './logger.ts';
+import type { VoteSigning } from './vote-signing.ts';
 
 /** A validator silent for longer is told at once what it missed when it is heard again. */
 const SILENT_MS = 3_000;
@@ -51,6 +35,7 @@ export interface PeersInit {
   readonly catchUp: CatchUp;
   readonly forks: ForkWatch;
   readonly past: OwnPast;
+  readonly signing: VoteSigning;
   /** Those of the driver, which cancels them when it stops. */
   readonly timers: Map<string, () => void>;
   /** Where verified events go. */
@@ -116,9 +101,10 @@ export class ConsensusPeers {
     const reserve =
       message.kind === 'pre-prepare' ? this.#reserve.choose(vote, message.block.body.bytes.length) : [];
     const bytes = encodeWire({ ...wire, reserve });
+    const left = this.#reserve.withhold(vote, bytes).map((peer) => seats.idOf(peer));
     ports.transport.broadcast(
       bytes,
-      this.#reserve.withhold(vote, bytes).flatMap((peer) => seats.idOf(peer) ?? []),
+      left.filter((id) => id !== undefined),
     );
   }
 
@@ -252,7 +238,7 @@ export class ConsensusPeers {
    * a height long committed is answered unread.
    */
   #takeVote(from: number, bytes: Uint8Array, reserve?: readonly number[]): void {
-    const { core, past, ports, seats, step } = this.#init;
+    const { core, past, seats, signing, step } = this.#init;
     const message = decodeMessage(bytes);
     const { height, validator } = message.vote;
     const behind = core.status().height - height;
@@ -263,7 +249,7 @@ export class ConsensusPeers {
     if (set === undefined) return this.#takeFarVote(from, message.vote);
     const own = past.isOwn(message.vote);
     if (seats.indexAt(height, from) !== validator && !own) return;
-    const verified = verifyMessage(message, verifierOf(ports, set));
+    const verified = verifyMessage(message, signing.verifier(set));
     if (verified === undefined) return this.refuse(from, 'unverified');
     if (own) return this.#recall(verified.vote);
     if (reserve !== undefined) this.#reserve.follow(verified.vote, reserve);
@@ -276,12 +262,10 @@ export class ConsensusPeers {
 
   /** A vote for a height whose set this node does not know yet: a claim of whoever sends it, or its own from a past it lost. */
   #takeFarVote(from: number, vote: SignedVote): void {
-    const { catchUp, ports } = this.#init;
+    const { catchUp, ports, signing } = this.#init;
     catchUp.claim(from, vote.height - 1);
     this.#dropped = { from, height: vote.height };
-    const { backend, chainId, identity } = ports;
-    const bytes = signedBytesOf(chainId, vote);
-    if (verifyTagged(backend, DOMAIN.vote, bytes, vote.signature, identity.publicKey)) this.#recall(vote);
+    if (signing.isSignedBy(vote, ports.identity.publicKey)) this.#recall(vote);
     this.#init.look();
   }
 
@@ -301,20 +285,4 @@ export class ConsensusPeers {
       core.bodyOf(height, blockHashOf(hash))?.body.bytes ?? ports.application.blockAt(height)?.block;
     if (held !== undefined) this.send(to, { kind: 'body', block: held });
   }
-}
-
-/** The checks of `verifyMessage` with the chain's real hashes and the keys of the message's height. */
-function verifierOf(ports: ConsensusPorts, validators: ValidatorSet): Verifier<BlockBody> {
-  const { backend, chainId } = ports;
-  return {
-    validatorCount: validators.length,
-    verifyVote: (vote) => {
-      const signer = validators[vote.validator];
-      const message = signedBytesOf(chainId, vote);
-      return (
-        signer !== undefined && verifyTagged(backend, DOMAIN.vote, message, vote.signature, signer.publicKey)
-      );
-    },
-    verifyBlock: ({ body }) => bodyMatchesHeader(body.block),
-  };
 }

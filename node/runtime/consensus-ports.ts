@@ -25,8 +25,8 @@ export interface ConsensusApplication {
   }): Block | Promise<Block>;
   /** Structure, transactions and roots, in an overlay. `certified`: a quorum has accepted it, no clock is asked. */
   validate(block: Block, certified?: boolean): Verdict | Promise<Verdict>;
-  /** Durable when it resolves: block, certificate and state in one transaction. */
-  commit(block: Block, certificate: CommitCertificate): Promise<void>;
+  /** Durable when it resolves: block, certificate and state in one transaction. `bytes` are the block's own. */
+  commit(block: Block, certificate: CommitCertificate, bytes?: Uint8Array): Promise<void>;
   blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
 }
 

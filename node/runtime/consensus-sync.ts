@@ -20,9 +20,13 @@ export interface CertifiedBlock {
  * the validators of its height committed exactly it. Undefined when anything is wrong, or when it is too far ahead
  * for its validators to be known here: blocks are taken in order.
  */
-export function verifyCertified(ports: ConsensusPorts, item: CertifiedBytes): CertifiedBlock | undefined {
+export function verifyCertified(
+  ports: ConsensusPorts,
+  item: CertifiedBytes,
+): CertifiedBlock | 'held' | undefined {
   try {
     const proposal = decodeProposal(item.block);
+    if (isHeld(ports, proposal)) return 'held';
     const certificate = decodeCertificate(item.certificate);
     const { block } = proposal.body;
     const { application, backend, chainId } = ports;
@@ -41,13 +45,9 @@ export function verifyCertified(ports: ConsensusPorts, item: CertifiedBytes): Ce
 }
 
 /** Is it a block that this node has, byte for byte? Then there is nothing to check: a peer may repeat it without end. */
-export function isHeld({ application }: ConsensusPorts, { block }: CertifiedBytes): boolean {
-  try {
-    const held = application.blockAt(decodeProposal(block).height);
-    return held !== undefined && equalBytes(held.block, block);
-  } catch {
-    return false;
-  }
+function isHeld({ application }: ConsensusPorts, { height, body }: Proposal<BlockBody>): boolean {
+  const held = height > application.head().height ? undefined : application.blockAt(height);
+  return held !== undefined && equalBytes(held.block, body.bytes);
 }
 
 /** What this node serves to those behind it; sync is answered in every state, but not faster than it is useful. */

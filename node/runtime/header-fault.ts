@@ -1,7 +1,7 @@
 import { equalBytes } from '#crypto';
 import type { Backend } from '#crypto';
 import { evidenceHashOf, lastCommitHashOf, txRootOf, verifyCertificate } from '#consensus';
-import type { Block } from '#consensus';
+import type { Block, CommitCertificate } from '#consensus';
 import { headerVersionAt, validatorsAt, validatorsHashAt } from '#consensus/ledger';
 import type { Get } from '#consensus/ledger';
 
@@ -10,7 +10,13 @@ interface Place {
   readonly backend: Backend;
   readonly chainId: Uint8Array;
   readonly get: Get;
-  readonly head: { readonly height: number; readonly hash: Uint8Array; readonly time: number };
+  readonly head: {
+    readonly height: number;
+    readonly hash: Uint8Array;
+    readonly time: number;
+    /** The one that it was committed with here. */
+    readonly certificate: CommitCertificate | null;
+  };
 }
 
 /** What is wrong with a block on the head, whatever its transactions do; undefined when nothing is. */
@@ -34,12 +40,13 @@ export function headerFault(block: Block, place: Place): string | undefined {
 /** The certificate of the parent that the proposer took in: it must be one, of exactly the parent. */
 function lastCommitFault(
   { header, lastCommit }: Block,
-  { backend, chainId, get }: Place,
+  { backend, chainId, get, head }: Place,
 ): string | undefined {
   if (!equalBytes(header.lastCommitHash, lastCommitHashOf(lastCommit))) return 'last-commit-hash';
   if (header.height === 1) return lastCommit === null ? undefined : 'last-commit';
   if (lastCommit === null || lastCommit.height !== header.height - 1) return 'last-commit';
   if (!equalBytes(lastCommit.blockHash, header.parentHash)) return 'last-commit';
+  if (equalBytes(header.lastCommitHash, lastCommitHashOf(head.certificate))) return undefined;
   const validators = validatorsAt(get, lastCommit.height);
   return verifyCertificate(backend, lastCommit, chainId, validators) ? undefined : 'last-commit';
 }

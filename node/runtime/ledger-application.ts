@@ -277,7 +277,7 @@ export class LedgerApplication {
   }
 
   /** Durable when it returns: block, certificate, state and index in one database transaction. */
-  async commit(block: Block, certificate: CommitCertificate): Promise<void> {
+  async commit(block: Block, certificate: CommitCertificate, bytes = encodeBlock(block)): Promise<void> {
     const overlay = this.validate(block, true).ok && this.#overlays.get(toHex(certificate.blockHash));
     if (!overlay) throw new StartRefused('certified-block-does-not-apply');
     const included = block.transactions.map((wire) => {
@@ -287,7 +287,7 @@ export class LedgerApplication {
     // The rows of the store are the whole state: with the first block they begin with what the genesis made.
     const changes =
       this.#header === undefined ? [...this.#state.entries(), ...overlay.changes] : overlay.changes;
-    const stored = { block: encodeBlock(block), certificate: encodeCertificate(certificate) };
+    const stored = { block: bytes, certificate: encodeCertificate(certificate) };
     this.#init.store.commit({
       height: block.header.height,
       ...stored,

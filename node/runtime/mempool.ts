@@ -165,6 +165,8 @@ export class Mempool {
 
   /** After a block: settles what it holds, drops what it outdated, tries again what was parked. */
   committed(height: number, included: readonly { hash: Uint8Array; sender: Uint8Array }[]): void {
+    // Most members see a transaction first in its block.
+    if (this.#entries.size + this.#waiting.size + this.#parked.size === 0) return;
     const senders = new Set<string>();
     for (const { hash, sender } of included) {
       const key = toHex(hash);

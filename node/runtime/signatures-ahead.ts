@@ -30,13 +30,15 @@ export function judgingInParts(
       remember(block);
       return application.validate(block, isCertified);
     },
-    commit: (block, certificate) => application.commit(block, certificate),
+    commit: (block, certificate, bytes) => application.commit(block, certificate, bytes),
     blockAt: (height) => application.blockAt(height),
   };
 }
 
 /** What is found good is remembered, and not checked again when the block is executed. */
 async function checkSignatures(application: LedgerApplication, { transactions }: Block): Promise<void> {
+  // One alone is executed in one go anyway.
+  if (transactions.length < 2) return;
   let isOver = beginSlice();
   for (const wire of transactions) {
     application.check(application.decode(wire));

@@ -33,15 +33,34 @@ test('a good signature is checked once; with any byte of it, its message or its 
   expect(memory.verify(signature, message.subarray(1), publicKey)).toBe(false);
 });
 
-test('it forgets the oldest', () => {
+test('a signature is forgotten for the next that has its place, and for no other', () => {
   const memory = counted(true);
-  const numbered = (i: number): Uint8Array => new Uint8Array(new Uint32Array(8).fill(i).buffer);
-  for (let i = 0; i <= 2 * SIGNATURES_REMEMBERED; i++) memory.verify(signature, numbered(i), publicKey);
-  const { checks } = memory;
-  memory.verify(signature, numbered(SIGNATURES_REMEMBERED), publicKey);
-  expect(memory.checks).toBe(checks);
-  memory.verify(signature, numbered(0), publicKey);
-  expect(memory.checks).toBe(checks + 1);
+  const at = (place: number, rest: number): Uint8Array => {
+    const bytes = new Uint8Array(64).fill(rest);
+    new DataView(bytes.buffer).setUint16(0, place, true);
+    return bytes;
+  };
+  for (let round = 0; round < 2; round++)
+    for (let place = 0; place < SIGNATURES_REMEMBERED; place++)
+      memory.verify(at(place, 1), message, publicKey);
+  expect(memory.checks).toBe(SIGNATURES_REMEMBERED);
+  for (const next of [at(7, 2), at(7, 1), at(6, 1), at(8, 1)]) memory.verify(next, message, publicKey);
+  expect(memory.checks).toBe(SIGNATURES_REMEMBERED + 2);
+});
+
+test('a place that was never taken vouches for nothing, and a taken one for no other byte', () => {
+  const zeros = (length: number): Uint8Array => new Uint8Array(length);
+  expect(counted().verify(zeros(64), zeros(32), zeros(32))).toBe(false);
+  const memory = counted(true);
+  const whole = Uint8Array.of(...signature, ...message, ...publicKey);
+  const verify = (bytes: Uint8Array) =>
+    memory.verify(bytes.subarray(0, 64), bytes.subarray(64, 96), bytes.subarray(96));
+  for (const at of whole.keys()) {
+    verify(whole);
+    const { checks } = memory;
+    verify(whole.with(at, whole[at]! ^ 0x80));
+    expect(memory.checks).toBe(checks + 1);
+  }
 });
 
 test('what it signed with its own key is not checked, and counts under no other key', () => {
