@@ -26,7 +26,7 @@ import {
   withPause,
 } from '#node/services';
 import type { NodeServices } from '#node/services';
-import { lockDirectory } from '#storage';
+import { isChoreHeight, lockDirectory } from '#storage';
 import { EventHub } from './event-hub.ts';
 import { EVIDENCE_TOPIC } from './evidence-relay.ts';
 import { memberOf } from './member.ts';
@@ -87,7 +87,7 @@ class RunningNode implements PhrNode {
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
   readonly #emitStatusSoon: () => void;
-  readonly #followChain: () => void;
+  readonly #followChain: (isDue: boolean) => void;
   #stopped = false;
   #work: Promise<void> = Promise.resolve();
   #fail: (cause: unknown) => void = () => undefined;
@@ -238,7 +238,7 @@ class RunningNode implements PhrNode {
 
   #committed({ block, certificate }: CommittedBlock): void {
     const { header, transactions } = block;
-    const { application, proxy, resharer, retention } = this.#parts;
+    const { application, proxy, retention } = this.#parts;
     let isAboutBlocks = false;
     for (const wire of transactions) {
       const { transaction, hash } = application.decode(wire);
@@ -247,8 +247,7 @@ class RunningNode implements PhrNode {
     }
     // What is to be kept or to go does not wait for other blocks.
     if (isAboutBlocks) retention.wake();
-    resharer.wake();
-    this.#followChain();
+    this.#followChain(isChoreHeight(header.height + 1));
     const proposer = application.validatorsAt(header.height)[header.proposer];
     this.#followMembers();
     this.#hub.emit({
@@ -271,8 +270,8 @@ class RunningNode implements PhrNode {
   }
 
   #wakeFollowers(): void {
-    const { copies, directoryLists, recordLog, retention } = this.#parts;
-    for (const follower of [retention, recordLog, directoryLists]) follower.wake();
+    const { copies, directoryLists, recordLog, resharer, retention } = this.#parts;
+    for (const follower of [retention, recordLog, directoryLists, resharer]) follower.wake();
     copies.committed();
   }
 

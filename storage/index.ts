@@ -19,7 +19,7 @@ export { BLOCK_BYTES_MAX, DurableBlockstore, openBlockstore } from './durable-bl
 export type { DurableBlockstore as BlockStore } from './durable-blockstore.ts';
 export { JOURNAL_RECORD_BYTES_MAX, openJournal } from './journal.ts';
 export type { Journal, JournalDisk } from './journal.ts';
-export { COMPACTED_FILE, DATABASE_FILE, LEDGER_SCHEMA_VERSION } from './ledger-schema.ts';
+export { COMPACTED_FILE, DATABASE_FILE, isChoreHeight, LEDGER_SCHEMA_VERSION } from './ledger-schema.ts';
 export { openLedgerStore } from './ledger-store.ts';
 export type { LedgerCommit, LedgerStore, StoredBlock } from './ledger-store.ts';
 export { placement } from './placement.ts';

@@ -7,6 +7,12 @@ export const COMPACTED_FILE = 'compacted.sqlite';
 /** Blocks after which their positions, and rows that nobody waits for, are written: what one block makes the next mostly replaces. */
 export const BLOCKS_PER_WRITE = 16;
 
+/**
+ * Whether a node does its chores before the block of this height. The same at every node: a quorum waits for its slowest member,
+ * so four that pause together hold up one block, and four that pause in turn hold up four.
+ */
+export const isChoreHeight = (height: number): boolean => height % (BLOCKS_PER_WRITE - 1) === 0;
+
 /** Rows are small and lie all over the file by their hashes, so each costs a page: pages are small. */
 export const PAGE_BYTES = 1024;
 /** Of a database whose pages are made smaller: some seconds. A larger one keeps them. */

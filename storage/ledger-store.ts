@@ -10,6 +10,7 @@ import {
   BLOCKS_PER_WRITE,
   COMPACTED_FILE,
   DATABASE_FILE,
+  isChoreHeight,
   migrate,
   PAGE_BYTES,
   repage,
@@ -156,8 +157,8 @@ class SqliteLedgerStore implements LedgerStore {
       throw new StorageError('height-out-of-order', { facts: { expected, height: commit.height } });
     }
     // Before the block, which is not on the disk yet. Of a young ledger at once: by its rows a lost part of the disk is noticed.
-    const isYoung = expected <= BLOCKS_PER_WRITE;
-    if (isYoung || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving)
+    const isDue = expected <= BLOCKS_PER_WRITE || isChoreHeight(expected);
+    if (isDue || this.#chain.unwritten + 1 >= BLOCKS_PER_WRITE || this.#rows.isMoving)
       this.#unsynced(() => this.#rows.write([]));
     const places = placesOf(commit.height, commit.transactions ?? []);
     try {

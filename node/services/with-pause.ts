@@ -1,17 +1,20 @@
-/** Calls `run` at once, then not before `pauseMs` have passed, and once more for all that was asked meanwhile. */
+/**
+ * Calls `run` at once, then not before `pauseMs` have passed, and once more for all that was asked meanwhile. Asked with
+ * `isDue`, it does not wait, and the pause begins anew.
+ */
 export function withPause(
-  clock: { setTimeout(run: () => void, ms: number): unknown },
+  clock: { setTimeout(run: () => void, ms: number): () => void },
   pauseMs: number,
   run: () => void,
-): () => void {
-  let isResting = false;
+): (isDue?: boolean) => void {
+  let endPause: (() => void) | undefined;
   let isAsked = false;
-  const ask = (): void => {
-    isAsked = isResting;
-    if (isResting) return;
-    isResting = true;
-    clock.setTimeout(() => {
-      isResting = false;
+  const ask = (isDue = false): void => {
+    isAsked = endPause !== undefined && !isDue;
+    if (isAsked) return;
+    endPause?.();
+    endPause = clock.setTimeout(() => {
+      endPause = undefined;
       if (isAsked) ask();
     }, pauseMs);
     run();

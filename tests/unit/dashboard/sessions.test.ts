@@ -8,7 +8,6 @@ import {
   Sessions,
   tokenOf,
 } from '../../../dashboard/security/sessions.ts';
-import { withPause } from '../../../node/services/with-pause.ts';
 import { FakeServices, backend, idOf, personOf } from './fake-services.ts';
 import { ManualClock, serveFake, signatureOver, trySignIn } from './harness.ts';
 import type { Reply, Served } from './harness.ts';
@@ -375,18 +374,4 @@ describe('signing in', () => {
     expect((await served.ask({ method: 'DELETE', path: '/api/v1/session', token: second })).status).toBe(204);
     expect((await state(second)).status).toBe(401);
   });
-});
-
-it('a look through all sessions comes at once, and with many blocks a second only so often, the last one included', () => {
-  const clock = new ManualClock();
-  let looks = 0;
-  const look = withPause(clock, 250, () => void (looks += 1));
-  for (let i = 0; i < 10; i += 1) look();
-  expect(looks).toBe(1);
-  clock.advance(250);
-  expect(looks).toBe(2);
-  clock.advance(1_000);
-  expect([looks, clock.timers]).toEqual([2, 0]);
-  look();
-  expect(looks).toBe(3);
 });

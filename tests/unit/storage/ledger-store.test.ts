@@ -34,6 +34,22 @@ function codeOf(action: () => unknown): unknown {
 }
 
 describe('rows that nobody waits for', () => {
+  it('are written before the same blocks at every node, whatever it has written in between', () => {
+    for (const between of [18, 23, 29]) {
+      const store = openLedgerStore(scratchDirectory());
+      const heights: number[] = [];
+      for (let height = 1; height <= 50; height += 1) {
+        if (height === between) store.put('own', key(1), bytes('of this node alone'));
+        store.writeSoon([['soon', key(height), bytes('row')]]);
+        const { timesWritten } = store;
+        commit(store, height);
+        if (height > 16 && store.timesWritten > timesWritten) heights.push(height);
+      }
+      expect(heights).toEqual([30, 45]);
+      store.close();
+    }
+  });
+
   it('are read back at once, and reach the disk with what is written after them', () => {
     const directory = scratchDirectory();
     const store = openLedgerStore(directory);
