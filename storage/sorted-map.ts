@@ -1,23 +1,29 @@
 /** Keys of a run: so many make room for a new one, at most. */
 const RUN_KEYS_MAX = 512;
+/** New keys are put in order together: one by one, each would fetch the runs from memory anew. */
+const UNSORTED_MAX = 256;
 
 /** A map by text that can also be gone through in the order of its keys, from any of them on. */
 export class SortedMap<V> {
   readonly #values = new Map<string, V>();
-  /** All keys in order, cut into runs; none is empty. */
+  /** The keys in order, cut into runs; none is empty. */
   readonly #runs: string[][] = [];
+  /** Those that are not in a run yet. */
+  #unsorted: string[] = [];
 
   get(key: string): V | undefined {
     return this.#values.get(key);
   }
 
   set(key: string, value: V): void {
-    if (!this.#values.has(key)) this.#insert(key);
-    this.#values.set(key, value);
+    const { size } = this.#values;
+    const isNew = this.#values.set(key, value).size > size;
+    if (isNew && this.#unsorted.push(key) >= UNSORTED_MAX) this.#sort();
   }
 
   delete(key: string): void {
     if (!this.#values.delete(key)) return;
+    this.#sort();
     const at = this.#runOf(key);
     const run = this.#runs[at] ?? [];
     run.splice(placeIn(run, key), 1);
@@ -26,6 +32,7 @@ export class SortedMap<V> {
 
   /** The entries whose keys are this one or come after it. Nothing is to change meanwhile. */
   *from(key: string): Generator<[key: string, value: V]> {
+    this.#sort();
     for (let at = this.#runOf(key); at < this.#runs.length; at += 1) {
       const run = this.#runs[at] ?? [];
       for (let i = placeIn(run, key); i < run.length; i += 1) {
@@ -33,6 +40,12 @@ export class SortedMap<V> {
         yield [found, this.#values.get(found) as V];
       }
     }
+  }
+
+  #sort(): void {
+    if (this.#unsorted.length === 0) return;
+    for (const key of this.#unsorted) this.#insert(key);
+    this.#unsorted = [];
   }
 
   #insert(key: string): void {

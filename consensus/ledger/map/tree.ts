@@ -161,39 +161,51 @@ export function lastOf(tree: Tree | null): Leaf | null {
 
 /** The tree after the changes, which must be sorted by key, each key once. Every new node is hashed once. */
 export function update(tree: Tree | null, changes: readonly Change[]): Tree | null {
-  return updateRange(tree, changes, 0, changes.length);
+  return updateRange(tree, changes, 0, changes.length, 0);
 }
 
-function updateRange(tree: Tree | null, changes: readonly Change[], from: number, to: number): Tree | null {
+/** @param same how many bits the keys of the tree and of the changes are known to begin with alike */
+function updateRange(
+  tree: Tree | null,
+  changes: readonly Change[],
+  from: number,
+  to: number,
+  same: number,
+): Tree | null {
   if (from === to) return tree;
-  if (tree === null) {
-    const kept = changes.slice(from, to).filter(isPut);
-    return build(kept, 0, kept.length);
-  }
+  if (tree === null) return newTree(changes, from, to);
   if (tree instanceof Leaf) return updateLeaf(tree, changes.slice(from, to));
   if (tree instanceof Folded) {
     const changed = to - from === 1 ? tree.changed(changes[from] as Change) : undefined;
     if (changed !== undefined) return changed;
     const opened = tree.open();
-    const updated = updateRange(opened, changes, from, to);
+    const updated = updateRange(opened, changes, from, to, same);
     return updated === opened ? tree : updated;
   }
-  const { sample } = tree;
-  // The changes are sorted, so whichever differs from the prefix at the earliest bit is the first or the last.
-  let apart = firstDifference((changes[from] as Change).key, sample);
-  if (to - from > 1) apart = Math.min(apart, firstDifference((changes[to - 1] as Change).key, sample));
+  // Most branches follow their parent without a bit between, and their sample need not be fetched from memory.
+  const apart = tree.bit === same ? same : firstApart(tree.sample, changes, from, to);
   if (apart >= tree.bit) {
     const middle = splitAt(changes, from, to, tree.bit);
-    const left = updateRange(tree.left, changes, from, middle);
-    const right = updateRange(tree.right, changes, middle, to);
+    const left = updateRange(tree.left, changes, from, middle, tree.bit + 1);
+    const right = updateRange(tree.right, changes, middle, to, tree.bit + 1);
     if (left === tree.left && right === tree.right) return tree;
     return join(tree.bit, left, right);
   }
   const middle = splitAt(changes, from, to, apart);
-  if (bitOf(sample, apart) === 0) {
-    return join(apart, updateRange(tree, changes, from, middle), updateRange(null, changes, middle, to));
-  }
-  return join(apart, updateRange(null, changes, from, middle), updateRange(tree, changes, middle, to));
+  if (bitOf(tree.sample, apart) === 0)
+    return join(apart, updateRange(tree, changes, from, middle, apart + 1), newTree(changes, middle, to));
+  return join(apart, newTree(changes, from, middle), updateRange(tree, changes, middle, to, apart + 1));
+}
+
+/** The changes are sorted, so whichever differs from a key at the earliest bit is the first or the last. */
+function firstApart(key: string, changes: readonly Change[], from: number, to: number): number {
+  const first = firstDifference((changes[from] as Change).key, key);
+  return to - from > 1 ? Math.min(first, firstDifference((changes[to - 1] as Change).key, key)) : first;
+}
+
+function newTree(changes: readonly Change[], from: number, to: number): Tree | null {
+  const kept = changes.slice(from, to).filter(isPut);
+  return build(kept, 0, kept.length);
 }
 
 /** The keys of `changes` and the one of a leaf; a change of the leaf's own key wins. */
