@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline/promises';
 import { runCli } from './cli/index.ts';
 import type { StartNode } from './cli/index.ts';
 import { dataLayout } from './config.ts';
+import { compileEarlyOnceBusy } from './early-compiler.ts';
 
 /** The composition root: the one place that knows every room. Loaded by `phr start` alone. */
 const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
@@ -20,6 +21,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
   const logger = createLogger({ level: config.logLevel, name: config.name });
   const backend = await native.createNativeBackend();
   const node = await createNode({ config, genesis, nodeRoot, backend, logger });
+  compileEarlyOnceBusy(node.services);
   const disk = new DiskSpace(config.dataDir);
   const monitor =
     config.monitor &&
