@@ -270,6 +270,7 @@ class RunningNode implements PhrNode {
   }
 
   #wakeFollowers(): void {
+    if (this.#stopped) return;
     const { copies, directoryLists, recordLog, resharer, retention } = this.#parts;
     for (const follower of [retention, recordLog, directoryLists, resharer]) follower.wake();
     copies.committed();
