@@ -42,7 +42,7 @@ const SECONDS = Number(process.argv[2] ?? 15);
 const NODES = Number(process.argv[3] ?? 4);
 const FIRST_PORT = Number(process.argv[4] ?? 20_000);
 const SENDERS = 64;
-/** Of each load, before it is measured: nodes run for months, and what they do all day is compiled by then. etcd has the same. */
+/** Of each load, before any is measured: nodes run for months, and what they do all day is compiled by then. etcd has the same. */
 const WARM_ROUNDS = 2;
 /** A shared machine changes its speed by a third from one minute to the next: ours and etcd take turns, so that both feel the same. */
 const TURN_SECONDS = 3;
@@ -118,8 +118,6 @@ async function withCosts(turns: () => Promise<Measured>): Promise<string> {
 
 /** One load on both, and how much of etcd's rate and how many times its latency ours are. */
 async function compare(name: string, ours: Load, theirs: Load | undefined): Promise<void> {
-  await theirs?.(WARM_ROUNDS * SECONDS);
-  await ours(WARM_ROUNDS * SECONDS);
   const [ourTurns, theirTurns]: [Measured[], Measured[]] = [[], []];
   const count = Math.ceil(SECONDS / TURN_SECONDS);
   const text = await withCosts(async () => {
@@ -237,14 +235,14 @@ try {
   );
   const cluster = version === undefined ? undefined : await EtcdCluster.open(NODES);
   try {
-    for (const senders of [patients, [first]]) {
-      const { length } = senders;
-      await compare(
-        `${length} outstanding`,
-        closedLoop(senders, report),
-        cluster && putsTo(cluster, length, size),
-      );
-    }
+    const loads = [patients, [first]].map((senders) => ({
+      name: `${senders.length} outstanding`,
+      ours: closedLoop(senders, report),
+      theirs: cluster && putsTo(cluster, senders.length, size),
+    }));
+    for (const side of ['theirs', 'ours'] as const)
+      for (const load of loads) await load[side]?.(WARM_ROUNDS * SECONDS);
+    for (const { name, ours, theirs } of loads) await compare(name, ours, theirs);
   } finally {
     await cluster?.close();
   }
