@@ -76,6 +76,8 @@ describe.skipIf(process.platform === 'win32')('a bare socket', () => {
   it('holds the sender back while it is paused', async () => {
     const { near, far, count } = await link((length) => length);
     far.pause();
+    // As a stream does by itself, to fill its queue.
+    far.read(0);
     near.write(Buffer.alloc(32 * 1024 * 1024));
     for (let turn = 0; turn < 200; turn++) await new Promise((resolve) => setImmediate(resolve));
     expect(count.all).toBe(0);

@@ -30,3 +30,12 @@ it('gives its entries in the order of the keys, from any key on, while thousands
   map.set('b', 1);
   expect([...map.from('a')]).toEqual([['b', 1]]);
 });
+
+it('loses no other key with one that goes as soon as it has come', () => {
+  const map = new SortedMap<number>();
+  map.set('c', 1);
+  expect([...map.from('')]).toEqual([['c', 1]]);
+  map.set('b', 2);
+  map.delete('b');
+  expect([...map.from('')]).toEqual([['c', 1]]);
+});
