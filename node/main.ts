@@ -4,7 +4,6 @@ import { createInterface } from 'node:readline/promises';
 import { runCli } from './cli/index.ts';
 import type { StartNode } from './cli/index.ts';
 import { dataLayout } from './config.ts';
-import { compileEarlyOnceBusy } from './early-compiler.ts';
 
 /** The composition root: the one place that knows every room. Loaded by `phr start` alone. */
 const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
@@ -21,6 +20,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
   const logger = createLogger({ level: config.logLevel, name: config.name });
   const backend = await native.createNativeBackend();
   const node = await createNode({ config, genesis, nodeRoot, backend, logger });
+  const { compileEarlyOnceBusy } = await import('./early-compiler.ts');
   compileEarlyOnceBusy(node.services);
   const disk = new DiskSpace(config.dataDir);
   const monitor =

@@ -18,7 +18,7 @@ export interface CertifiedBlock {
 /**
  * Checks a block from a peer on its own: canonical, of this chain, the body its header commits to, and a quorum of
  * the validators of its height committed exactly it. Undefined when anything is wrong, or when it is too far ahead
- * for its validators to be known here: blocks are taken in order.
+ * for its validators to be known here: blocks are taken in order. `held` for one that this node has.
  */
 export function verifyCertified(
   ports: ConsensusPorts,
