@@ -5,7 +5,7 @@ import { EXIT, requiredOption } from './command.ts';
 import type { Command } from './command.ts';
 import { isDevnetGenesis, readGenesisFile } from './genesis-file.ts';
 import { readNodeKeyFile } from './node-key.ts';
-import { keepYoungGenerationSmall, letYoungGenerationGrow } from './steady-memory.ts';
+import { keepYoungGenerationSmall, letHeapGrow } from './steady-memory.ts';
 
 /** What a node is made of; the caller of `runCli` brings backend and logger. */
 export interface NodeParts {
@@ -49,7 +49,7 @@ A genesis or key of a development network is refused unless the configuration sa
       try {
         if (io.signal.aborted) return EXIT.ok;
         await node.start();
-        letYoungGenerationGrow();
+        letHeapGrow();
         const failed = await Promise.race([
           whenAborted(io.signal).then(() => undefined),
           ...(node.failure === undefined ? [] : [node.failure.then((reason) => ({ reason }))]),

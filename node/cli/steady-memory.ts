@@ -10,9 +10,16 @@ export function keepYoungGenerationSmall(): void {
   setFlagsFromString('--semi-space-growth-factor=1');
 }
 
-/** Lets it grow again, for a node whose start is over: what that took for a moment would stay with it for good. */
-export function letYoungGenerationGrow(): void {
-  setFlagsFromString('--semi-space-growth-factor=2');
+/**
+ * For a node whose start is over: what that took for a moment would stay with it for good. After a quiet time V8 lets the old
+ * generation grow by a tenth or so, and meets the next load with one full collection after the other. Twice what is alive is
+ * no more than it allows itself otherwise (`GrowingFactor` in heap-controller.cc).
+ */
+export const RUNNING_NODE_FLAGS = ['--semi-space-growth-factor=2', '--heap-growing-percent=100'] as const;
+
+/** Lets the young generation grow again, and keeps room in the old one. */
+export function letHeapGrow(): void {
+  for (const flag of RUNNING_NODE_FLAGS) setFlagsFromString(flag);
 }
 
 /**

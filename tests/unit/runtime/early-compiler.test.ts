@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import type { ServiceEvent } from '#node/services';
+import { RUNNING_NODE_FLAGS } from '../../../node/cli/steady-memory.ts';
 import {
   BUSY_TRANSACTIONS,
   compileEarlyOnceBusy,
@@ -22,6 +23,6 @@ test('V8 is told once, when the node has committed enough transactions', () => {
 
 test('this Node knows every flag', () => {
   const statusWith = (...flags: string[]) => spawnSync(process.execPath, [...flags, '--eval', '0']).status;
-  expect(statusWith(...EARLY_COMPILER_FLAGS)).toBe(0);
+  expect(statusWith(...EARLY_COMPILER_FLAGS, ...RUNNING_NODE_FLAGS)).toBe(0);
   expect(statusWith('--invocation-count-for-nobody=1')).not.toBe(0);
 });
