@@ -91,6 +91,7 @@ class MemberNetwork implements Network {
       membership: this.#membership,
       limits: this.#limits,
       logger: this.#init.logger,
+      hasSpoken: (member) => this.direct.hasSpoken(member),
       onPeer: (node, state) => this.#peerChanged(node, state),
     });
     this.#keeper.start();

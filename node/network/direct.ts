@@ -33,6 +33,8 @@ export class MemberDirect implements NetworkDirect {
   readonly #handlers: DirectHandler[] = [];
   /** Members that are connected and have named the protocol. */
   readonly #speakers = new Set<string>();
+  /** Members from whom a message has come since `hasSpoken` was last asked about them. */
+  readonly #heard = new Set<string>();
   readonly #stopping = new AbortController();
   #libp2p: Libp2p | undefined;
 
@@ -80,6 +82,11 @@ export class MemberDirect implements NetworkDirect {
 
   reaches(node: NodeId): boolean {
     return this.#speakers.has(nodeKey(node)) && this.#membership.ofNode(node) !== undefined;
+  }
+
+  /** Whether a message of this member has come since this was last asked. */
+  hasSpoken(member: KnownMember): boolean {
+    return this.#heard.delete(member.key);
   }
 
   /** Forgets what waits for nodes that are no longer members. */
@@ -143,7 +150,9 @@ export class MemberDirect implements NetworkDirect {
       await frames.forEach((bytes) => {
         // Asked again for every message: a member removed a moment ago is not heard.
         const still = this.#membership.ofPeer(connection.remotePeer);
-        return still === undefined ? frames.abort() : this.#hand(still, bytes);
+        if (still === undefined) return frames.abort();
+        this.#heard.add(still.key);
+        return this.#hand(still, bytes);
       });
     } catch (error) {
       const code = error instanceof NetworkError ? error.code : 'internal';

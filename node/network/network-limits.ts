@@ -18,7 +18,7 @@ export interface NetworkLimits {
   /** How often missing members are looked for. */
   readonly keepIntervalMs: number;
   readonly keepBackoffMsMax: number;
-  /** How often each member is pinged; after `heartbeatMissesMax` unanswered pings the connection is given up. */
+  /** How often each silent member is pinged; after `heartbeatMissesMax` unanswered pings the connection is given up. */
   readonly heartbeatMs: number;
   readonly heartbeatTimeoutMs: number;
   readonly heartbeatMissesMax: number;

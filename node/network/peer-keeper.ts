@@ -18,6 +18,8 @@ export interface PeerKeeperInit {
   readonly membership: Membership;
   readonly limits: NetworkLimits;
   readonly logger: NetworkLogger;
+  /** Whether something of this member has come since the last question. */
+  readonly hasSpoken: (member: KnownMember) => boolean;
   readonly onPeer: (node: NodeId, state: 'up' | 'down') => void;
 }
 
@@ -82,11 +84,17 @@ export class PeerKeeper {
     this.#init.onPeer(member.node, 'down');
   };
 
-  /** Finds peers that vanished without closing: TCP alone may take a quarter of an hour to notice. */
+  /**
+   * Finds peers that vanished without closing: TCP alone may take a quarter of an hour to notice. One that speaks is there,
+   * and a ping, which opens a stream, costs as much as a block. Should it not hear this node, its own pings tell it so.
+   */
   readonly #beat = (): void => {
-    const { libp2p, membership } = this.#init;
+    const { hasSpoken, libp2p, membership } = this.#init;
     for (const member of membership.others()) {
-      if (libp2p.getConnections(member.peer).length > 0) void this.#ping(member);
+      const connections = libp2p.getConnections(member.peer).length;
+      // Of two connections, the one that this node sends on may be dead while the member speaks on the other.
+      if (hasSpoken(member) && connections === 1) this.#misses.delete(member.key);
+      else if (connections > 0) void this.#ping(member);
     }
   };
 

@@ -17,6 +17,7 @@ const SENT_AGAIN_MS = 250;
 export class Line {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
+  readonly #unheard = new WeakSet<Socket>();
   readonly #quality: LineQuality;
   #pieces = 0;
 
@@ -51,6 +52,13 @@ export class Line {
     for (const socket of this.#sockets) socket.destroy();
   }
 
+  /** Swallows what one end says from now on, or both, and ends nothing; who dials again gets through. */
+  mute(whom: 'dialler' | 'both'): void {
+    const { port } = this.#server.address() as AddressInfo;
+    for (const socket of this.#sockets)
+      if (whom === 'both' || socket.localPort === port) this.#unheard.add(socket);
+  }
+
   close(): void {
     this.#server.close();
     this.cut();
@@ -66,6 +74,7 @@ export class Line {
     const { delayMs = 0, bytesPerSecond = Number.POSITIVE_INFINITY, lostEach } = this.#quality;
     try {
       for await (const chunk of from as AsyncIterable<Buffer>) {
+        if (this.#unheard.has(from)) continue;
         for (let at = 0; at < chunk.length; at += PIECE_BYTES) {
           const piece = chunk.subarray(at, at + PIECE_BYTES);
           await delay((piece.length / bytesPerSecond) * 1_000);

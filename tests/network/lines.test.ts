@@ -106,3 +106,27 @@ it('a line that breaks while a large message is under way does not hold up the n
   expect(performance.now() - cutMs).toBeLessThan(15_000);
   expect(heard).toEqual([4]);
 });
+
+it.for(['dialler', 'both'] as const)(
+  'members that go on speaking find out when nothing of %s arrives any more, and hear each other again',
+  async (whom) => {
+    const [one, two] = await pair({}, { limits: { heartbeatMs: 100, heartbeatTimeoutMs: 300 } });
+    const heard = new Set<Network>();
+    let downs = 0;
+    for (const network of [one, two]) {
+      network.direct.onMessage(() => void heard.add(network));
+      network.onPeer((_node, state) => void (downs += state === 'down' ? 1 : 0));
+    }
+    const speakUntil = (isDone: () => boolean) =>
+      until(() => {
+        for (const network of [one, two]) network.direct.broadcast(text('here'));
+        return isDone();
+      });
+    await speakUntil(() => heard.size === 2);
+    for (const line of lines) line.mute(whom);
+    await speakUntil(() => downs > 0);
+    heard.clear();
+    await speakUntil(() => heard.size === 2);
+    expect([one.connected(), two.connected()]).toEqual([[idOf(1)], [idOf(0)]]);
+  },
+);
