@@ -94,8 +94,8 @@ export class Returning {
     const { blocksMin, blockMsMax } = this.#costs;
     const behind = newest() - application.height;
     // A state hardly shrinks: so nobody has to outline his where even this node's own would take too long.
-    const ownPieces = (application.state.tree?.weight ?? 0) / PIECE_WEIGHT_MAX;
-    if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownPieces) || !application.knowsRules()) {
+    const ownPieces = (): number => (application.state.tree?.weight ?? 0) / PIECE_WEIGHT_MAX;
+    if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownPieces()) || !application.knowsRules()) {
       if (newest() > 0) this.#tidy();
       this.#againMs = AGAIN_MS;
       return WATCH_MS;
