@@ -14,13 +14,13 @@ const SMALL_ORDER_Y = new Set([
   'c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a',
 ]);
 
-/** The last bytes of all that is refused, sign bit cleared: those above the field prime end with 7f. Few points end so. */
-const DOUBTFUL_ENDS = new Set([0x7f, ...[...SMALL_ORDER_Y].map((y) => Number.parseInt(y.slice(-2), 16))]);
+/** The last two bytes of all that is refused, sign bit cleared: those above the field prime end with ff7f. Few points end so. */
+const DOUBTFUL_ENDS = new Set([...SMALL_ORDER_Y].map((y) => Number.parseInt(y.slice(-4), 16)));
 
 /** A canonical y (below the field prime) that is not the y of a point of small order, with any sign bit. */
 function isAcceptablePoint(bytes: Uint8Array): boolean {
   const end = (bytes[31] ?? 0) & 0x7f;
-  if (!DOUBTFUL_ENDS.has(end)) return true;
+  if (!DOUBTFUL_ENDS.has(((bytes[30] ?? 0) << 8) | end)) return true;
   const y = Uint8Array.from(bytes);
   y[31] = end;
   return bytesToNumberLE(y) < FIELD_PRIME && !SMALL_ORDER_Y.has(toHex(y));
