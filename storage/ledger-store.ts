@@ -292,7 +292,7 @@ class SqliteLedgerStore implements LedgerStore {
 
   #entryOf({ height, block, certificate, changes }: LedgerCommit, places: PrivateRow[]): ChainEntry {
     if (places.some(([, hash]) => this.findTransaction(hash))) throw new Error('a transaction of the chain');
-    const rows = Array.from(changes, ([key, value]): PrivateRow => [STATE_ROOM, key, value]);
+    const rows = [...changes].map(([key, value]): PrivateRow => [STATE_ROOM, key, value]);
     return { height, block, certificate, changes: encodeRows([...rows, ...places]) };
   }
 

@@ -1,3 +1,7 @@
+// Not the globals of these names: Node has a getter run for each use of them.
+import { Buffer } from 'node:buffer';
+import { performance } from 'node:perf_hooks';
+
 /** What a sync may keep the process waiting, on average; and how much of that can be saved up. */
 const WAIT_MS = 1;
 const SAVED_MS_MAX = 20;

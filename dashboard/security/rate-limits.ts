@@ -84,6 +84,7 @@ export class RateLimiter {
 /** The key under which an address is counted: IPv4 whole, IPv6 by its network of 64 bits. */
 export function addressKey(address: string | undefined): string {
   if (address === undefined) return 'unknown';
+  if (!address.includes(':')) return address.slice(0, 64);
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1];
   if (mapped !== undefined) return mapped;
   if (!isIPv6(address)) return address.slice(0, 64);

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { NetworkError } from './network-error.ts';
 
 const LENGTH_BYTES = 4;

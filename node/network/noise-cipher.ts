@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto';
 import sodium from 'sodium-native';
 
@@ -26,19 +27,23 @@ interface ChaCha20Poly1305 {
 
 const cipher = sodium as unknown as ChaCha20Poly1305;
 const TAG_BYTES = 16;
+
+/** Bytes, or a list of them, in one piece: a view that is not needed costs as much as the cipher does for a vote. */
+export const whole = (data: Bytes | { subarray(): Bytes }): Bytes =>
+  data instanceof Uint8Array ? data : data.subarray();
 const orNull = (bytes: Bytes): Bytes | null => (bytes.length === 0 ? null : bytes);
 
 /** What Noise computes with; its cipher is libsodium's, which takes a half to a fifth of the time for a frame. */
 export const noiseCrypto: typeof defaultCrypto = {
   ...defaultCrypto,
   chaCha20Poly1305Encrypt(plaintext, nonce, additional, key) {
-    const plain = plaintext.subarray();
+    const plain = whole(plaintext);
     const sealed = Buffer.allocUnsafe(plain.length + TAG_BYTES);
     cipher.crypto_aead_chacha20poly1305_ietf_encrypt(sealed, plain, orNull(additional), null, nonce, key);
     return sealed;
   },
   chaCha20Poly1305Decrypt(ciphertext, nonce, additional, key) {
-    const sealed = ciphertext.subarray();
+    const sealed = whole(ciphertext);
     const plain = new Uint8Array(Math.max(0, sealed.length - TAG_BYTES));
     cipher.crypto_aead_chacha20poly1305_ietf_decrypt(plain, null, sealed, orNull(additional), nonce, key);
     return plain;

@@ -1,6 +1,8 @@
+import { Buffer } from 'node:buffer';
 import type { Socket } from 'node:net';
 import type { MessageStream } from '@libp2p/interface';
 import { readFirst, writeAtOnce } from './bare-socket.ts';
+import { whole } from './noise-cipher.ts';
 
 /**
  * A short message goes through three streams of libp2p on each side, TCP, Noise and Yamux, and each of them queues it and tells of
@@ -83,8 +85,8 @@ export function sendShortWay(stream: YamuxStream, muxer: YamuxMuxer, link: Noise
     plain.writeUInt32BE(0);
     plain.writeUInt32BE(stream.streamId, 4);
     plain.writeUInt32BE(length, 8);
-    plain.set(data.subarray(), YAMUX_HEADER_BYTES);
-    const sealed = handshake.encrypt(plain).subarray();
+    plain.set(whole(data), YAMUX_HEADER_BYTES);
+    const sealed = whole(handshake.encrypt(plain));
     const frame = Buffer.allocUnsafe(NOISE_LENGTH_BYTES + sealed.length);
     frame.set(sealed, frame.writeUInt16BE(sealed.length));
     stream.sendWindowCapacity -= length;
@@ -117,7 +119,7 @@ export function receiveShortWay(muxer: YamuxMuxer, link: NoiseLink): void {
       const to = from + (((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0));
       if (to === from || to > length) break;
       try {
-        demultiplex(muxer, handshake.decrypt(bytes.subarray(from, to)).subarray());
+        demultiplex(muxer, whole(handshake.decrypt(bytes.subarray(from, to))));
       } catch (error) {
         muxer.abort(error);
         link.abort(error as Error);

@@ -9,6 +9,7 @@ export const ANSWER_BYTES_MAX = 24 * 1024 * 1024;
 /** How long a call waits for its turn at a node that takes no more requests just now. */
 const PACED_MS_MAX = 60_000;
 const ERROR_BYTES_MAX = 64 * 1024;
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /** `renewing` signs in (again) once when the node wants a session; `no-session` sends no token at all. */
 export type SessionUse = 'renewing' | 'no-renewal' | 'no-session';
@@ -154,7 +155,7 @@ const isPaced = (error: unknown): boolean =>
 
 function parseJson(bytes: Uint8Array): unknown {
   try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+    return JSON.parse(UTF8.decode(bytes));
   } catch (cause) {
     throw new ClientError('answer-malformed', { what: 'json' }, { cause });
   }
