@@ -2,6 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { AxeResults } from 'axe-core';
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { fromHex } from '#crypto';
@@ -95,6 +96,16 @@ export class DashboardWorld {
     if (!answer.ok) throw new Error(answer.reason);
     this.#nodeIds.set(at, answer.status.node);
     return answer.status.node;
+  }
+
+  /** Waits until all nodes that answer have what one of them has now: a transaction is answered by its own node first. */
+  async level(): Promise<void> {
+    const heights = async (): Promise<number[]> => {
+      const answers = await Promise.all(this.plan.nodes.map(({ apiUrl }) => readStatus(apiUrl, 10_000)));
+      return answers.flatMap((answer) => (answer.ok ? [answer.status.height] : []));
+    };
+    const newest = Math.max(...(await heights()));
+    while ((await heights()).some((height) => height < newest)) await delay(20);
   }
 
   /** Kills nodes without a farewell. */

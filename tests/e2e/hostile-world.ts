@@ -142,6 +142,7 @@ export class HostileWorld {
       await all.#care();
       await all.#sharing();
       await all.#emergency();
+      await all.world.level();
       return all;
     } catch (error) {
       // Nobody else knows of these processes yet.
@@ -203,6 +204,7 @@ export class HostileWorld {
     await maria.sharing.grant({ ...terms, delegate: bob.keys.id, purpose: 'TREAT' });
     const study = studyPurpose({ protocol: 'XSS-2026-001', title: payload('study') });
     await maria.sharing.grant({ ...terms, delegate: rhea.keys.id, purpose: study });
+    await this.world.level();
     const { request } = await bob.sharing.requestAccess({ patient, to: patient, message: CORPUS });
     const refused = await rhea.sharing.requestAccess({
       patient,
@@ -210,6 +212,7 @@ export class HostileWorld {
       message: payload('asked by rhea'),
     });
     this.requests = [request, refused.request].map(toHex);
+    await this.world.level();
     const waiting = await maria.sharing.requests();
     const asked = waiting.find(({ from }) => toHex(from) === this.id('rhea'))!;
     await maria.sharing.refuseRequest(asked, payload('refused because'));
@@ -230,6 +233,7 @@ export class HostileWorld {
     await maria.emergencies.optIn({ patient: maria.keys.id });
     const text = payload('emergency because');
     const asked = { patient: maria.keys.id, reason: 'BTG', text, lifetimeMs: DAY_MS } as const;
+    await this.world.level();
     await bob.emergencies.request(asked);
   }
 }
