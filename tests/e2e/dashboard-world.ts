@@ -2,7 +2,6 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { AxeResults } from 'axe-core';
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { fromHex } from '#crypto';
@@ -16,10 +15,11 @@ import { nodeFiles } from '../../scripts/devnet/node-process.ts';
 import { endNodes, signalNode, startNode } from '../../scripts/devnet/nodes.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import type { DevnetPlan, NodePlan } from '../../scripts/devnet/plan.ts';
+import { poll } from '../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { personKeysOf } from '../../scripts/devnet/seeded-keys.ts';
-import { waitReady } from '../../scripts/devnet/readiness.ts';
+import { viewNodes, waitReady } from '../../scripts/devnet/readiness.ts';
 import { readState } from '../../scripts/devnet/state-file.ts';
 import { bringUp } from '../../scripts/devnet/up.ts';
 import { launchChromium } from './chromium.ts';
@@ -100,12 +100,11 @@ export class DashboardWorld {
 
   /** Waits until all nodes that answer have what one of them has now: a transaction is answered by its own node first. */
   async level(): Promise<void> {
-    const heights = async (): Promise<number[]> => {
-      const answers = await Promise.all(this.plan.nodes.map(({ apiUrl }) => readStatus(apiUrl, 10_000)));
-      return answers.flatMap((answer) => (answer.ok ? [answer.status.height] : []));
-    };
+    const heights = async (): Promise<number[]> =>
+      (await viewNodes(this.dataDir)).flatMap((view) => (view.answers ? [view.status.height] : []));
     const newest = Math.max(...(await heights()));
-    while ((await heights()).some((height) => height < newest)) await delay(20);
+    const look = async (): Promise<true | undefined> => Math.min(...(await heights())) >= newest || undefined;
+    if (!(await poll(look, { timeoutMs: 60_000 }))) throw new Error(`a node stays below block ${newest}`);
   }
 
   /** Kills nodes without a farewell. */
