@@ -12,8 +12,8 @@ export function keepYoungGenerationSmall(): void {
 
 /**
  * For a node whose start is over: what that took for a moment would stay with it for good. After a quiet time V8 lets the old
- * generation grow by a tenth or so, and meets the next load with one full collection after the other. Twice what is alive is
- * no more than it allows itself otherwise (`GrowingFactor` in heap-controller.cc).
+ * generation grow by a tenth or so, and meets the next load with one full collection after the other. So it may always grow to
+ * twice what is alive; V8's own most is 1.3 to 4 times, by the size of the heap (`GrowingFactor` in heap-controller.cc).
  */
 export const RUNNING_NODE_FLAGS = ['--semi-space-growth-factor=2', '--heap-growing-percent=100'] as const;
 

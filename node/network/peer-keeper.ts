@@ -86,7 +86,7 @@ export class PeerKeeper {
 
   /**
    * Finds peers that vanished without closing: TCP alone may take a quarter of an hour to notice. One that speaks is there,
-   * and a ping, which opens a stream, costs as much as a block. Should it not hear this node, its own pings tell it so.
+   * and each ping opens a stream, which is dear at both ends. Should it not hear this node, its own pings tell it so.
    */
   readonly #beat = (): void => {
     const { hasSpoken, libp2p, membership } = this.#init;
