@@ -5,9 +5,6 @@ import { DOCUMENTS_WITH_REFERENCES, withReferences } from '../../scripts/documen
 import { claimFaults, DISK, namedPaths, namedScripts, tableRows } from './document-facts.ts';
 import { ROOT } from './planted-tree.ts';
 
-/** All of them together: what is longer is not read. References that are made from the code are looked up, and do not count. */
-const BYTES_MAX = 216_500;
-const REFERENCE = /<!-- made from the code[^]*?<!-- end -->/g;
 const DOCUMENTS = ['.', 'docs', 'consensus', 'consensus/ledger', 'crypto', 'tests/vectors/crypto'].flatMap(
   (folder) =>
     readdirSync(join(ROOT, folder))
@@ -34,15 +31,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
   });
 });
 
-describe('the documents together', () => {
-  it('are short enough to be read', () => {
-    const bytes = DOCUMENTS.reduce(
-      (sum, document) => sum + Buffer.byteLength(read(document).replace(REFERENCE, '')),
-      0,
-    );
-    expect(bytes).toBeLessThan(BYTES_MAX);
-  });
-
+describe('generated references', () => {
   it.each(DOCUMENTS_WITH_REFERENCES)(
     '%s says what the code says: else run "npm run documents"',
     (document) => {

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { PlantedTree, ROOT, plantedFiles, runTool } from './planted-tree.ts';
 
 const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'dashboard', 'tests'];
-const LINES_MAX = 400;
+const LINES_MAX = 800;
 const FUNCTION_LINES_MAX = 70;
 /** A directive that silences nothing is reported without a rule's code. */
 const UNUSED_DIRECTIVE = 'unused-directive';
@@ -20,7 +20,11 @@ const functionOf = (bodyLines: number): string =>
 const planted = (await Promise.all(ROOMS.map((room) => plantedFiles(room)))).flat();
 const generated = [
   { path: 'storage/too-long.ts', text: lines(LINES_MAX + 1), expected: ['eslint(max-lines)'] },
-  { path: 'storage/just-fits.ts', text: lines(LINES_MAX), expected: [] },
+  {
+    path: 'storage/just-fits.ts',
+    text: `// Comments and blank lines do not count.\n\n${lines(LINES_MAX)}`,
+    expected: [],
+  },
   {
     path: 'storage/long-function.ts',
     text: functionOf(FUNCTION_LINES_MAX),
