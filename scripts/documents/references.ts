@@ -1,5 +1,6 @@
 import { errorTables } from './error-tables.ts';
 import { commandTexts } from './command-texts.ts';
+import { sessionTable, sizeTable } from './limit-tables.ts';
 import { requirementTables } from './requirement-tables.ts';
 import { routeTable } from './route-table.ts';
 import { settingTable } from './setting-table.ts';
@@ -11,6 +12,7 @@ const REFERENCES: Readonly<Record<string, Readonly<Record<string, () => string>>
   'docs/CLI.md': { commands: commandTexts },
   'docs/ERRORS.md': { codes: errorTables },
   'docs/INSTALL.md': { configuration: settingTable },
+  'docs/OPERATING.md': { sessions: sessionTable, sizes: sizeTable },
 };
 export const DOCUMENTS_WITH_REFERENCES = Object.keys(REFERENCES);
 

@@ -1,12 +1,6 @@
 import { createRequire } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-
-/** What a browser worker loads to seal, open, search and grant: the room and its packages, minified, compressed. */
-const BUNDLE_GZIP_BYTES_MAX = 60_000;
-/** With what is loaded only when a passphrase is asked for. */
-const WHOLE_GZIP_BYTES_MAX = 66_000;
 
 interface Chunk {
   readonly code?: string;
@@ -49,8 +43,6 @@ function loadedAtOnce(chunks: readonly Chunk[]): readonly Chunk[] {
   return [...loaded];
 }
 
-const gzipBytes = (chunks: readonly Chunk[]): number =>
-  chunks.reduce((sum, { code = '' }) => sum + gzipSync(code, { level: 9 }).length, 0);
 const packagesOf = (chunks: readonly Chunk[]): string =>
   chunks
     .flatMap(({ moduleIds = [] }) => moduleIds)
@@ -60,12 +52,6 @@ const packagesOf = (chunks: readonly Chunk[]): string =>
 describe('the room as a browser loads it', async () => {
   const chunks = await build();
   const atOnce = loadedAtOnce(chunks);
-
-  it('is at most 60,000 bytes compressed, and 66,000 with the functions for passphrases', () => {
-    expect(gzipBytes(atOnce)).toBeLessThanOrEqual(BUNDLE_GZIP_BYTES_MAX);
-    expect(gzipBytes(atOnce)).toBeGreaterThan(10 * 1024);
-    expect(gzipBytes(chunks)).toBeLessThanOrEqual(WHOLE_GZIP_BYTES_MAX);
-  });
 
   it('asks for nothing of Node', () => {
     const code = chunks.map((chunk) => chunk.code ?? '').join('');

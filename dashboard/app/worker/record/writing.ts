@@ -60,7 +60,7 @@ function readingOf(self: Self, input: ReadingInput) {
 }
 
 const FILE_TYPES = new Set(['application/pdf', 'image/png', 'image/jpeg', 'text/plain']);
-const SHOWN_BYTES_MAX = 8_000_000;
+export const SHOWN_BYTES_MAX = 8_000_000;
 
 /** Whether a document is one record, which the page can show as it is. */
 export const isShownWhole = ({ type, size }: File): boolean =>

@@ -1,0 +1,104 @@
+/** The tables of limits in docs/OPERATING.md, with the values that the code enforces. */
+import { FILE_BYTES_MAX, JSON_BODY_BYTES_MAX, STORE_REQUEST_BYTES_MAX } from '#node/client';
+import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#node/records';
+import { UNFINISHED_BYTES_MAX, UNFINISHED_KEPT_MS } from '#node/runtime';
+import { DISK_RESERVE_BYTES } from '#storage';
+import { PASSPHRASE_LENGTH_MIN } from '../../dashboard/app/pages/public/passphrase-quality.ts';
+import { SHOWN_BYTES_MAX } from '../../dashboard/app/worker/record/writing.ts';
+import { DEFAULT_LIMITS as LIMITS } from '../../dashboard/options.ts';
+import { CHALLENGE_LIFETIME_MS } from '../../dashboard/security/challenges.ts';
+import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../dashboard/security/sessions.ts';
+import { tableOf } from './markdown.ts';
+
+const seconds = (ms: number): string => `${ms / 1000} seconds`;
+const minutes = (ms: number): string => `${ms / 60_000} minutes`;
+const hours = (ms: number): string => `${ms / 3_600_000} hours`;
+const mebibytes = (bytes: number): string => `${bytes / 2 ** 20} MiB`;
+const rate = ({ perSecond, burst }: { perSecond: number; burst: number }): string =>
+  `${perSecond} a second, in bursts of ${burst}`;
+
+export function sessionTable(): string {
+  return tableOf(
+    ['limit', 'value', 'why'],
+    [
+      [
+        'idle time before a session ends',
+        minutes(SESSION_IDLE_MS),
+        'ward computers are shared; NIST SP 800-63B allows 30 minutes at its second level',
+      ],
+      ['total length of a session', hours(SESSION_ABSOLUTE_MS), 'one shift, as in NIST SP 800-63B'],
+      [
+        'idle time before a page locks and wipes its keys',
+        '10 minutes',
+        'shorter than the session, so that work continues after an unlock',
+      ],
+      [
+        'sessions per account',
+        String(LIMITS.sessionsPerAccountMax),
+        'allows several devices; the least recently used session ends',
+      ],
+      ['lifetime of a sign-in challenge', seconds(CHALLENGE_LIFETIME_MS), 'each can be used once'],
+      ['shortest passphrase', `${PASSPHRASE_LENGTH_MIN} characters`, 'common words are refused too'],
+      [
+        'sign-ins, challenges and unlocks per address',
+        rate(LIMITS.signInRate),
+        'each guess of a passphrase also costs one Argon2id computation',
+      ],
+      ['registrations per address', rate(LIMITS.registrationRate), 'registering needs no account'],
+      ['requests per account', rate(LIMITS.accountRate), 'counted separately from addresses'],
+      ['requests per address', rate(LIMITS.addressRate), 'so a stranger cannot lock out a signed-in user'],
+    ],
+  );
+}
+
+export function sizeTable(): string {
+  return tableOf(
+    ['limit', 'value', 'notes'],
+    [
+      [
+        'a document shown in the page',
+        `${SHOWN_BYTES_MAX / 1e6} MB`,
+        'PDF, PNG, JPEG or plain text; encrypted in the browser and never opened by a node',
+      ],
+      [
+        'a file',
+        `${(FILE_BYTES_MAX + 1) / 2 ** 30} GiB`,
+        'any type; encrypted in parts of 15 MiB; can be downloaded but is never shown',
+      ],
+      [
+        'unfinished uploads per person',
+        mebibytes(UNFINISHED_BYTES_MAX),
+        `507 beyond this; blocks that belong to no committed record are deleted after ${hours(UNFINISHED_KEPT_MS)}, unless the node signed a receipt for them`,
+      ],
+      [
+        'free disk space kept in reserve',
+        mebibytes(DISK_RESERVE_BYTES),
+        'below this the node refuses uploads (507), so that ledger and journal can still be written',
+      ],
+      [
+        'the content of a sealed record',
+        '64 MiB',
+        'any type; a node sees only ciphertext and cannot scan for malware',
+      ],
+      [
+        'an imported FHIR bundle',
+        `${mebibytes(BUNDLE_BYTES_MAX)}, ${BUNDLE_ENTRIES_MAX.toLocaleString('en')} entries`,
+        'FHIR NDJSON, Apple Health exports and tables are streamed and have no such limit',
+      ],
+      ['one resource in an import', mebibytes(RESOURCE_BYTES_MAX), 'a longer line is left out and reported'],
+      ['a JSON request to the API', `${JSON_BODY_BYTES_MAX / 1024} KiB`, 'application/json in UTF-8'],
+      ['blocks stored by one request', mebibytes(STORE_REQUEST_BYTES_MAX), 'application/vnd.ipld.dag-cbor'],
+      [
+        'request bodies in flight',
+        mebibytes(LIMITS.bodyBytesInFlightMax),
+        'all requests together; 503 beyond this',
+      ],
+      ['live views', `${LIMITS.streamsMax}, ${LIMITS.streamsPerAddressMax} per address`, '503 beyond this'],
+      [
+        'duration of an expensive call',
+        seconds(LIMITS.serviceTimeoutMs),
+        'conversions, releases, identity checks and uploads; each needs an active account and counts towards its rate',
+      ],
+    ],
+  );
+}
