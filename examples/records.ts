@@ -1,17 +1,18 @@
 /**
  * An app that writes a measurement into its user's record and reads her measurements back.
- * Run: `node records.ts <node> <genesis file> <account> <passphrase file>`; below Node 24, name it `records.mjs`.
+ * Run: `node records.ts <node> <genesis file> <account> <passphrase file> [members]`; below Node 24, name it `records.mjs`.
  */
 import { readFileSync } from 'node:fs';
 import { connect, utf8 } from 'phr-mesh';
 import { createNativeBackend } from 'phr-mesh/native';
 
-const [node = '', genesisFile = '', name = '', passphraseFile = ''] = process.argv.slice(2);
+const [node = '', genesisFile = '', name = '', passphraseFile = '', members] = process.argv.slice(2);
 const [passphrase = ''] = readFileSync(passphraseFile, 'utf8').split('\n');
 const client = await connect({
   node,
   genesis: new Uint8Array(readFileSync(genesisFile)), // from a source that you trust
   unlock: { kind: 'passphrase', name, passphrase },
+  members, // needed once institutions have joined or left: see docs/SDK.md
   backend: await createNativeBackend(), // five times faster than the one for browsers
 });
 const patient = client.keys.id;

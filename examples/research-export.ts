@@ -1,6 +1,6 @@
 /**
  * A researcher's export: what each patient shares with her for research, as a file of de-identified lines.
- * Run: `node research-export.ts <folder> <node> <genesis file> <account> <passphrase file>`.
+ * Run: `node research-export.ts <folder> <node> <genesis file> <account> <passphrase file> [members]`.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -8,16 +8,19 @@ import { join } from 'node:path';
 import { connect, toHex } from 'phr-mesh';
 import { createNativeBackend } from 'phr-mesh/native';
 
-const [folder = '', node = '', genesisFile = '', account = '', passphraseFile = ''] = process.argv.slice(2);
+const [folder = '', node = '', genesisFile = '', account = '', passphraseFile = '', members] =
+  process.argv.slice(2);
 const [passphrase = ''] = readFileSync(passphraseFile, 'utf8').split('\n');
 const client = await connect({
   node,
   genesis: new Uint8Array(readFileSync(genesisFile)),
   unlock: { kind: 'passphrase', name: account, passphrase },
+  members, // needed once institutions have joined or left: see docs/SDK.md
   backend: await createNativeBackend(),
 });
 
 const person = ['--node', node, '--genesis', genesisFile, '--account', account];
+if (members !== undefined) person.push('--members', members);
 for (const { id, expiresAtMs, revokedHeight } of await client.sharing.received()) {
   if (revokedHeight !== null || expiresAtMs < Date.now()) continue;
   const { terms } = await client.sharing.open(id);

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { equalBytes, toHex } from '#crypto';
-import { createClient } from '#node/client';
+import { createClient, emptyVault } from '#node/client';
 import type { PhrClient } from '#node/client';
 import type { PatientRegistration, RegisteredPatient } from '#node/fhir';
 import { requiredOption, textOption, UsageError } from './command.ts';
@@ -42,11 +42,14 @@ export async function registrationFor(
     genesis: readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis'))),
     nodeId: toHex(doctor.nodeId),
     backend: doctor.backend,
+    members: textOption(values, 'members'),
   };
   return new PatientRegistration({
     doctor,
     administrator,
-    clientOf: (keys) => createClient({ ...place, keys }),
+    // A new patient starts from the members that the doctor's client has verified, which may have changed since the start.
+    clientOf: (keys) =>
+      createClient({ ...place, keys, vault: { ...emptyVault(), trust: doctor.vault.trust } }),
     keep: (patient) => writeNew(join(codes, fileNameOf(patient)), letterOf(patient)),
   });
 }

@@ -120,7 +120,8 @@ async function enrolledAccount({ values, io }: CommandArgs) {
   const directory = resolve(io.cwd, requiredOption(values, 'data'));
   const passphrase = readPassphrase(resolve(io.cwd, requiredOption(values, 'passphrase-file')));
   const backend = await native.createNativeBackend();
-  const { homes, leftOut } = await openEnrolments({ backend, directory, passphrase });
+  const members = textOption(values, 'members');
+  const { homes, leftOut } = await openEnrolments({ backend, directory, passphrase, members });
   const ended = listEnrolments(directory).flatMap(({ name, isWithdrawn }) => (isWithdrawn ? name : []));
   for (const { name, error } of leftOut)
     io.err(`${JSON.stringify({ event: 'left-out', enrolment: name, code: codeOf(error) })}\n`);

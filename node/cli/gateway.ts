@@ -74,7 +74,7 @@ async function run(args: CommandArgs): Promise<ExitCode> {
   const quietMinutes = numberOption(values, 'quiet-minutes', { min: 1, max: 1_440 });
   const mqttUrl = textOption(values, 'mqtt');
   const port = numberOption(values, 'port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
-  const place = placeOf(args);
+  const place = { ...placeOf(args), members: textOption(values, 'members') };
   const backend = await createNativeBackend();
   const { homes, leftOut } = await openEnrolments({ ...place, backend });
   const say = (event: string, facts: object): void => io.err(`${JSON.stringify({ event, ...facts })}\n`);
@@ -233,6 +233,8 @@ alone: it can open and search nothing. Enrolment takes three steps and two texts
   run       --data <directory> --passphrase-file <file> [--port <n>] [--mqtt <url>]
             [--segment-seconds <n>]: readings of a segment while somebody looks at the patient; 120 unless given
             [--quiet-minutes <n>]: while nobody does; 360 unless given. An unusual value goes out at once
+            [--members <fingerprint> | --members trust-node]: confirms the current members if the log says
+            members-unconfirmed; the gateway remembers them
             http: POST /v1/readings on 127.0.0.1:${PORT_DEFAULT}, with phr-source and authorization: Bearer <secret>
             mqtt: (mqtts, or a broker on this machine) QoS 1 on phr/<source>/readings, as <code>.<message>
             docs/DEVICES.md describes both, with an example to check a device's code against

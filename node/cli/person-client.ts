@@ -45,8 +45,9 @@ export const PERSON_HELP = `
   --vault <file>             or your vault: it also remembers the grants that you gave
   --passphrase-file <file>   first line is the passphrase of the account, the keystore or the vault
   --recovery-code-file <file>  in place of all four: first line is your recovery code
-  --members <fingerprint>    of the present members, as somebody you trust reads it to you; asked for when
-                             institutions joined or left while this key was away for long`;
+  --members <fingerprint>    fingerprint of the current members, from somebody you trust; needed once an
+                             institution has joined or left a network that is more than 30 days old.
+                             "--members trust-node" accepts the certified changes that the node shows`;
 
 /**
  * The person's client at her own node. Keys stay in this process; the node must be one of the genesis, or proven to
@@ -64,9 +65,8 @@ export async function connectPerson({ values, io }: Pick<CommandArgs, 'values' |
   const opened = await wayIn(backend);
   await nodeIdAt(node, io.signal);
   const members = textOption(values, 'members');
-  const trusted = members === undefined ? {} : { members };
   try {
-    return await connect({ node, genesis, backend, ...opened, ...trusted }, { signal: io.signal });
+    return await connect({ node, genesis, backend, members, ...opened }, { signal: io.signal });
   } catch (error) {
     if (error instanceof ClientError && error.code === 'not-found')
       throw new UsageError('--node is no institution of this network');

@@ -3,6 +3,7 @@ import type { Backend, PersonKeys } from '#crypto';
 import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import { unlockAccount } from './account/account.ts';
 import type { Unlock } from './account/account.ts';
+import { emptyVault } from './account/vault.ts';
 import { statusSchema } from './wire/api.ts';
 import { createClient } from './client.ts';
 import type { PhrClient } from './client.ts';
@@ -27,10 +28,11 @@ export type ConnectInit = WayIn &
 /**
  * A person's client at her own node, which must be a member of the network of this genesis. Sessions start by
  * themselves with the first call that needs one.
- * @throws ClientError `not-found` for a node of another network; CryptoError `open-failed` when the account does not open
+ * @throws ClientError `not-found` for a node of another network, `members-unconfirmed` (see `members`);
+ * CryptoError `open-failed` when the account does not open
  */
 export async function connect(init: ConnectInit, options: CallOptions = {}): Promise<PhrClient> {
-  const { node: baseUrl, backend = nobleBackend, genesis } = init;
+  const { node: baseUrl, backend = nobleBackend, genesis, vault = emptyVault(), members } = init;
   const fetchFunction: typeof fetch = init.fetch ?? ((input, request) => globalThis.fetch(input, request));
   const api = new NodeApi(baseUrl, fetchFunction);
   const { node: nodeId } = await api.json(
@@ -39,19 +41,10 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
     options,
     'no-session',
   );
-  const place = { baseUrl, backend, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
-  const keys = init.keys ?? (await unlockAccount({ ...place, fetch: fetchFunction }, init.unlock, options));
-  const { vault, members } = init;
-  const client = createClient({
-    baseUrl,
-    genesis,
-    nodeId,
-    backend,
-    keys,
-    fetch: fetchFunction,
-    ...(vault === undefined ? {} : { vault }),
-    ...(members === undefined ? {} : { members }),
-  });
+  const shared = { baseUrl, backend, fetch: fetchFunction, vault, members };
+  const place = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
+  const keys = init.keys ?? (await unlockAccount(place, init.unlock, options));
+  const client = createClient({ ...shared, genesis, nodeId, keys });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
   if (!isFounder && !(await client.consortium.members(options)).some(({ id }) => toHex(id) === nodeId))
     throw new ClientError('not-found', { what: 'node' });

@@ -44,6 +44,7 @@ export async function openEnrolments(init: {
   readonly backend: Backend;
   readonly directory: string;
   readonly passphrase: string;
+  readonly members?: string | undefined;
 }): Promise<{ homes: GatewayHome[]; leftOut: { name: string; error: Error }[] }> {
   const homes: GatewayHome[] = [];
   const leftOut: { name: string; error: Error }[] = [];

@@ -60,6 +60,8 @@ export interface GatewayHome {
   readonly genesis: Uint8Array;
   readonly keys: PersonKeys;
   readonly vault: Vault;
+  /** The operator's confirmation of the members: see `ConnectionInit.members`. */
+  readonly members?: string | undefined;
 }
 
 interface Asked {
@@ -116,7 +118,7 @@ export async function enrolGateway(
 }
 
 /** @throws GatewayError `not-enrolled`, `disk-damaged`, `transport-insecure`, CryptoError `open-failed` for a wrong passphrase */
-export async function openGatewayHome(init: Asked): Promise<GatewayHome> {
+export async function openGatewayHome(init: Asked & Pick<GatewayHome, 'members'>): Promise<GatewayHome> {
   const { backend, passphrase, name = FIRST_ENROLMENT } = init;
   const directory = enrolmentDirectory(init.directory, name);
   if (!existsSync(join(directory, HOME_FILE))) throw new GatewayError('not-enrolled', { enrolment: name });
@@ -138,6 +140,7 @@ export async function openGatewayHome(init: Asked): Promise<GatewayHome> {
     genesis: fromBase64Url(genesis),
     keys,
     vault,
+    members: init.members,
   };
 }
 
@@ -157,7 +160,8 @@ export function clientOf(home: GatewayHome, backend: Backend, fetchFunction?: ty
     backend,
     keys: home.keys,
     vault: home.vault,
-    ...(fetchFunction === undefined ? {} : { fetch: fetchFunction }),
+    members: home.members,
+    fetch: fetchFunction,
   });
 }
 

@@ -54,6 +54,7 @@ export class Lane {
   readonly #monotonic: () => number;
   readonly #pace: Pace;
   readonly #mark: HomeMark;
+  readonly #file: QueueFile;
   readonly #client: PhrClient;
   readonly #segmenter: Segmenter;
   readonly #sender: Sender;
@@ -72,7 +73,10 @@ export class Lane {
       recordIdOf: (nonce) => recordIdOf(home.patient, home.keys.id, nonce),
     });
     home.vault.newestHeight = Math.max(home.vault.newestHeight, this.queue.number('height') ?? 0);
+    this.#file = file;
     this.#client = clientOf(home, backend, fetch);
+    // The sealed vault is written only once, at enrolment, so the verified members are kept in the queue file.
+    home.vault.trust ??= file.memberTrust(this.#client.chainId);
     const epochs = new SourceEpochs(home.directory, home.keys.root);
     this.secrets = new SourceSecrets(home.keys.root, (source) => epochs.epochOf(source));
     const { queue } = this;
@@ -143,7 +147,9 @@ export class Lane {
 
   /** Within a transaction. */
   remember(): void {
-    this.queue.setNumber('height', this.#client.vault.newestHeight);
+    const { chainId, vault } = this.#client;
+    this.queue.setNumber('height', vault.newestHeight);
+    if (vault.trust !== null) this.#file.keepMemberTrust(chainId, vault.trust);
   }
 
   /** Sends a batch. @returns whether there may be more */

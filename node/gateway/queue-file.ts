@@ -1,5 +1,6 @@
 import { DatabaseSync } from 'node:sqlite';
 import type { StatementSync } from 'node:sqlite';
+import type { MemberTrust } from '#node/client';
 import { GatewayError } from './gateway-error.ts';
 
 /** In the directory of a gateway. */
@@ -12,6 +13,12 @@ const SCHEMA = `
   PRAGMA checkpoint_fullfsync = ON;
   PRAGMA locking_mode = EXCLUSIVE;
   CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
+  CREATE TABLE IF NOT EXISTS members (
+    chain BLOB PRIMARY KEY,
+    from_height INTEGER NOT NULL,
+    hash BLOB NOT NULL,
+    time_ms INTEGER NOT NULL
+  ) STRICT;
   CREATE TABLE IF NOT EXISTS counters (
     lane TEXT NOT NULL,
     source TEXT NOT NULL,
@@ -103,6 +110,21 @@ export class QueueFile {
 
   setNumber(name: string, value: number): void {
     this.run('INSERT OR REPLACE INTO meta VALUES (?, ?)', name, value);
+  }
+
+  /** The newest members of a network that any lane has verified. */
+  memberTrust(chainId: Uint8Array): MemberTrust | null {
+    const row = this.get('SELECT from_height, hash, time_ms FROM members WHERE chain = ?', chainId);
+    if (!(row?.['hash'] instanceof Uint8Array)) return null;
+    return { fromHeight: Number(row['from_height']), hash: row['hash'], timeMs: Number(row['time_ms']) };
+  }
+
+  /** Stores the verified members, unless another lane has stored newer ones. */
+  keepMemberTrust(chainId: Uint8Array, { fromHeight, hash, timeMs }: MemberTrust): void {
+    const sql = `INSERT INTO members VALUES (?, ?, ?, ?) ON CONFLICT (chain) DO UPDATE
+      SET from_height = excluded.from_height, hash = excluded.hash, time_ms = excluded.time_ms
+      WHERE (excluded.from_height, excluded.time_ms) > (from_height, time_ms)`;
+    this.run(sql, chainId, fromHeight, hash, timeMs);
   }
 
   /** Sources of all lanes that have sent something once. */

@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { derivePersonKeys, deriveNodeKeys, nobleBackend, toHex } from '#crypto';
 import type { PublicKeys } from '#crypto';
-import { decodeGenesis, membershipMajority, signAdmission } from '#consensus/ledger';
+import { membershipMajority, signAdmission } from '#consensus/ledger';
 import type { Applicant } from '#consensus/ledger';
-import { createClient, isLedgerRefusal } from '#node/client';
+import { createClient, isLedgerRefusal, TRUST_NODE } from '#node/client';
 import type { PhrClient } from '#node/client';
 import { createNodeKeyFile } from '#node/config';
 import type { ConfigInput } from '#node/config';
@@ -102,8 +102,7 @@ async function administratorsOf(
         nodeId: status.node,
         backend,
         keys: derivePersonKeys(backend, personRootOf(plan.seed, name)),
-        // A development network's genesis is of the past, and its keys are everybody's: nothing is left to confirm.
-        clock: { now: () => decodeGenesis(genesis).timeMs },
+        members: TRUST_NODE,
       }),
     ),
   );

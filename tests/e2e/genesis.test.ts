@@ -59,11 +59,13 @@ function blocksOf(text: string): Block[] {
 
 const blocks = blocksOf(TEXT);
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-genesis-'));
-const genesisTime = new Date(Date.now() - 60_000).toISOString().replace(/\.\d+Z$/, 'Z');
+/** More than 30 days ago, so commands need `--members` after the join. */
+const genesisTime = /--time (\S+)/.exec(TEXT)?.[1] ?? '';
 /** What earlier commands said, for the places in capitals. */
 const said = {
   FINGERPRINT: '',
   PROPOSAL: '',
+  MEMBERS: '',
   /** Of north's first administrator. */
   RECOVERY: '',
   fingerprints: new Map<string, string[]>(),
@@ -101,9 +103,9 @@ async function run(line: string, name: string): Promise<string> {
   const cwd = join(scratch, name);
   const [program, ...words] = machines
     .commandAt(name, line)
-    .replace('2026-11-22T12:00:00Z', genesisTime)
     .replace('FINGERPRINT', said.FINGERPRINT)
     .replace('PROPOSAL', said.PROPOSAL)
+    .replace('MEMBERS', said.MEMBERS)
     .split(' ');
   if (program === 'cp') {
     copyFileSync(join(cwd, words[0] ?? ''), join(cwd, words[1] ?? ''));
@@ -292,10 +294,16 @@ it('a fifth institution joins; an application with another fingerprint than was 
       const config = JSON.parse(readFileSync(file, 'utf8')) as object;
       writeFileSync(file, JSON.stringify({ ...config, peers: JSON.parse(out) as unknown }));
     }
-  });
-  await until('harbour decides with the others', async () => {
-    const status = await statusAt('harbour');
-    return status?.condition === 'working' && status.validators.some(({ self }) => self);
+    if (line.startsWith('phr start')) {
+      await until('harbour decides with the others', async () => {
+        const status = await statusAt('harbour');
+        return status?.condition === 'working' && status.validators.some(({ self }) => self);
+      });
+    }
+    if (line.startsWith('phr member list --members')) {
+      said.MEMBERS ||= after(out, 'fingerprint');
+      expect(after(out, 'fingerprint')).toBe(said.MEMBERS);
+    }
   });
   expect((await statusAt('north'))?.validators).toHaveLength(5);
   passed += 1;

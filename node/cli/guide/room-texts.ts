@@ -178,8 +178,8 @@ export const CLIENT_TEXTS: Readonly<Record<ClientErrorCode, Text>> = {
     'Trust nothing it says until people have looked; give the evidence file to the auditor.',
   ],
   'members-unconfirmed': [
-    'Institutions joined or left while this program was away for more than a month.',
-    'Compare the fingerprint with your institution by telephone, then give it with --members.',
+    'Institutions have joined or left, and this program has not verified the members in the last 30 days. Either no fingerprint was given, or the given one does not match the members that the node shows.',
+    'Ask an institution that you trust for the current fingerprint and pass it with --members. If it still does not match, do not use this node. If you trust the node itself, pass --members trust-node.',
   ],
   'no-keys': ['This needs your keys.', 'Unlock the account.'],
   'no-access': ['None of your keys opens this.', 'Ask the patient or the doctor in charge for access.'],

@@ -32,7 +32,7 @@ import {
 import type { SessionLine } from '../wire/api.ts';
 import type { WrapKind } from '../wire/api-accounts.ts';
 import { ClientError } from '../wire/client-error.ts';
-import type { Connection } from '../wire/connection.ts';
+import type { Connection, ConnectionInit } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { NodeApi } from '../wire/node-api.ts';
 import { keysUnderId } from './former-keys.ts';
@@ -55,7 +55,8 @@ export interface WrapLine {
   readonly createdAtMs: number;
 }
 
-export interface AccountNode extends AccountPlace {
+/** Where an account is unlocked. A passphrase needs the verified members, so `vault` and `members` apply as they do to a client. */
+export interface AccountNode extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members'> {
   readonly baseUrl: string;
   readonly backend: Backend;
   readonly fetch?: typeof fetch;
@@ -168,15 +169,22 @@ async function openHardened(
 }
 
 async function connectionTo(node: AccountNode, api: NodeApi, options: CallOptions): Promise<Connection> {
-  const { baseUrl, backend, chainId, nodeId } = node;
+  const { baseUrl, backend, chainId, nodeId, fetch, vault, members } = node;
   let genesis = node.genesisBytes;
   if (genesis === undefined) {
     const request = { method: 'GET', path: '/genesis' } as const;
     genesis = fromBase64Url((await api.json(request, genesisSchema, options, 'no-session')).genesis);
   }
   const { Connection } = await import('../wire/connection.ts');
-  const fetched = node.fetch === undefined ? {} : { fetch: node.fetch };
-  const connection = new Connection({ baseUrl, backend, genesis, nodeId: toHex(nodeId), ...fetched });
+  const connection = new Connection({
+    baseUrl,
+    backend,
+    genesis,
+    nodeId: toHex(nodeId),
+    fetch,
+    vault,
+    members,
+  });
   if (!equalBytes(connection.chainId, chainId)) throw new ClientError('proof-invalid', { what: 'genesis' });
   return connection;
 }

@@ -18,6 +18,12 @@ import type { Vault } from '../account/vault.ts';
  */
 export const MEMBERS_TRUST_MS = 30 * 24 * 3_600_000;
 
+/**
+ * Value of the `members` option that accepts the node's chain of certified member changes without a fingerprint. The chain is
+ * still verified from the genesis and must not contradict the vault.
+ */
+export const TRUST_NODE = 'trust-node';
+
 /** What a vault keeps of the members: the newest set that was verified, and the time of the newest head under it. */
 export interface MemberTrust {
   fromHeight: number;
@@ -32,8 +38,8 @@ export interface MemberHistoryInit {
   readonly genesis: Genesis;
   readonly vault: Vault;
   readonly clock: { now(): number };
-  /** Fingerprint of the present members, compared by a person. */
-  readonly members?: string;
+  /** See `ConnectionInit.members`. */
+  readonly members: string | undefined;
 }
 
 /**
@@ -146,8 +152,10 @@ export class MemberHistory {
     const isNew = history.changes.length > this.#history.changes.length;
     const known = vault.trust !== null && toHex(vault.trust.hash) === fingerprint;
     const sinceMs = clock.now() - (vault.trust?.timeMs ?? genesis.timeMs);
-    if (!isNew || known || sinceMs <= MEMBERS_TRUST_MS || members === fingerprint) return;
-    throw new ClientError('members-unconfirmed', { fingerprint, changes: history.changes.length });
+    if (!isNew || known || sinceMs <= MEMBERS_TRUST_MS) return;
+    if (members === TRUST_NODE || members?.toLowerCase() === fingerprint) return;
+    const what = members === undefined ? 'no fingerprint given' : 'the given fingerprint does not match';
+    throw new ClientError('members-unconfirmed', { what, fingerprint, changes: history.changes.length });
   }
 }
 

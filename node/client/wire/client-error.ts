@@ -19,7 +19,7 @@ export const CLIENT_ERROR_CODES = [
   'stale-head',
   /** A quorum certified two blocks of one height; the evidence is in `client.evidence`. Nothing goes on. */
   'ledger-forked',
-  /** The members changed while this client was away for long: a person compares `facts.fingerprint` first. */
+  /** The members changed while this client was away for over 30 days, and `members` is absent or is not `facts.fingerprint`. */
   'members-unconfirmed',
   /** The call needs the person's keys, and the client was made without. */
   'no-keys',

@@ -26,10 +26,14 @@ export interface ConnectionInit {
   readonly backend: Backend;
   readonly keys?: PersonKeys;
   /** What the person's device remembered; a fresh one when absent. */
-  readonly vault?: Vault;
-  /** Fingerprint of the present members (hex), compared by a person: for a client that was away for long. */
-  readonly members?: string;
-  readonly fetch?: typeof fetch;
+  readonly vault?: Vault | undefined;
+  /**
+   * Confirms a change of members that happened while this client was away for more than 30 days (counted from the genesis
+   * when there is no vault): the fingerprint of the current members in hex, from a trusted source, or `'trust-node'` to
+   * accept the certified changes that the node shows.
+   */
+  readonly members?: string | undefined;
+  readonly fetch?: typeof fetch | undefined;
   readonly clock?: { now(): number };
   /** Where a search compares: see `SearchResult.matched`. `questions` is for who can not hold the log of a life. */
   readonly matching?: 'device' | 'questions';
@@ -81,8 +85,7 @@ export class Connection {
     this.evidence = new EvidenceShelf();
     const { members } = init;
     const { api, backend, clock, evidence, genesis, signatures, vault } = this;
-    const trusted = members === undefined ? {} : { members };
-    const history = new MemberHistory({ api, signatures, genesis, vault, clock, ...trusted });
+    const history = new MemberHistory({ api, signatures, genesis, vault, clock, members });
     this.state = new ProvenState({ api, backend, genesis, evidence, history }, vault.newestHeight);
     this.blocks = new BlockExchange(this.api, init.backend);
     this.submission = lazyPart<Submission>(

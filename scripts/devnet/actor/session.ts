@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { randomBytes } from 'node:crypto';
 import { derivePersonKeys, fromHex, toBase64Url } from '#crypto';
 import type { Backend, PersonKeys } from '#crypto';
-import { createClient, emptyVault, openVault, sealVault } from '#node/client';
+import { createClient, emptyVault, openVault, sealVault, TRUST_NODE } from '#node/client';
 import type { Hit, PhrClient, Vault } from '#node/client';
 import { createNativeBackend } from '#crypto/native';
 import type { BeginArgs, PublicKeysJson, Via } from './commands.ts';
@@ -124,6 +124,7 @@ export class PersonSession {
       backend: this.#backend,
       keys: this.keys,
       vault: this.vault,
+      members: TRUST_NODE,
       fetch: fetchFunction,
     });
   }

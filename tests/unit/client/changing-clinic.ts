@@ -11,11 +11,13 @@ import type { FakeNetwork } from './fake-node.ts';
 
 /** A clinic whose consortium changes: a fifth institution that joins, the first one that leaves. */
 
-export const fifthNode = ({ network }: Clinic): NodeKeys =>
+type OnNetwork = Pick<Clinic, 'network'>;
+
+export const fifthNode = ({ network }: OnNetwork): NodeKeys =>
   deriveNodeKeys(network.backend, new Uint8Array(32).fill(99));
 
 export function applicationOf(
-  { network }: Clinic,
+  { network }: OnNetwork,
   name: string,
   keys: NodeKeys,
   fromHeight: number,
@@ -37,12 +39,12 @@ export function applicationOf(
   };
 }
 
-export const administratorOf = ({ network }: Clinic, institution: number, which: number): PhrClient =>
+export const administratorOf = ({ network }: OnNetwork, institution: number, which: number): PhrClient =>
   network.client(network.administrators[institution]![which]!, { node: institution });
 
 /** Both administrators of each institution agree. */
 export async function agreed(
-  clinic: Clinic,
+  clinic: OnNetwork,
   proposal: Uint8Array,
   institutions: readonly number[],
 ): Promise<void> {
@@ -58,11 +60,11 @@ export async function agreed(
 }
 
 /** Empty blocks. */
-export function advanced({ network }: Clinic, blocks: number): void {
+export function advanced({ network }: OnNetwork, blocks: number): void {
   for (let i = 0; i < blocks; i++) network.commit([]);
 }
 
-export async function joined(clinic: Clinic, fifth: NodeKeys): Promise<void> {
+export async function joined(clinic: OnNetwork, fifth: NodeKeys): Promise<void> {
   const { network } = clinic;
   const body = applicationOf(clinic, 'fifth', fifth, network.height + 12);
   const { hash } = await administratorOf(clinic, 0, 0).consortium.admit(body);
@@ -71,7 +73,7 @@ export async function joined(clinic: Clinic, fifth: NodeKeys): Promise<void> {
   advanced(clinic, body.fromHeight - network.height);
 }
 
-export async function firstLeft(clinic: Clinic): Promise<void> {
+export async function firstLeft(clinic: OnNetwork): Promise<void> {
   const { network } = clinic;
   const body = { institution: network.nodes[0]!.id, fromHeight: network.height + 12 };
   const { hash } = await administratorOf(clinic, 1, 0).consortium.remove(body);

@@ -188,6 +188,11 @@ export const words: Translation<typeof en> & Words = {
   'error.checkpoint-mismatch.message': 'ليس هذا الملف الذي بدأ به الاستيراد، أو أنه تغيّر.',
   'error.checkpoint-mismatch.safe': NOT_STORED,
   'error.checkpoint-mismatch.action': 'اختر الملف نفسه، أو ابدأ من جديد بهذا.',
+  'error.proof-invalid.another history.message':
+    'المؤسسات التي يعرضها هذا الموقع لا تطابق المؤسسات التي تحقق منها هذا المتصفح من قبل.',
+  'error.proof-invalid.another history.safe': 'لم يُستخدم شيء من هذا الموقع. سجلاتك ما زالت مقفلة.',
+  'error.proof-invalid.another history.action':
+    'حاول مجددا بعد بضع دقائق. إن تكرر ذلك فتوقف عن استخدام هذا الموقع وأخبر مؤسستك. إن كانت هذه شبكة اختبار بدأت من جديد فامسح بيانات هذا الموقع.',
   'error.malformed.message': 'الطلب ليس بالشكل المطلوب.',
   'error.malformed.safe': UNCHANGED,
   'error.malformed.action': 'أعد تحميل الصفحة؛ قد تختلف نسختها عن نسخة الموقع.',

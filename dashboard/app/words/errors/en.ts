@@ -42,6 +42,12 @@ export const words = {
     'Nothing was changed. Another institution takes part in every passphrase, so that nobody here can guess yours.',
   'error.unreachable.other-institutions.action':
     'Sign in with a passkey or your recovery code, or try again in a few minutes.',
+  'error.proof-invalid.another history.message':
+    'The institutions that this site lists do not match the ones that this browser verified before.',
+  'error.proof-invalid.another history.safe':
+    'Nothing from this site was used. Your records are still locked.',
+  'error.proof-invalid.another history.action':
+    'Try again in a few minutes. If this keeps happening, stop using this site and tell your institution. If this is a test network that was reset, clear the data for this site.',
   // What the network's own answers say to programs, as people read it.
   'error.malformed.message': 'This page and your institution do not understand each other.',
   'error.malformed.safe': 'Nothing was changed.',

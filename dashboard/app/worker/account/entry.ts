@@ -1,12 +1,12 @@
 import type { PersonKeys } from '#crypto';
 import { fromHex, toHex } from '#crypto';
 import type { Person } from '#consensus/ledger';
-import { ClientError, createClient, emptyVault, unlockAccount } from '#node/client';
+import { ClientError, createClient, unlockAccount } from '#node/client';
 import type { PhrClient, Unlock } from '#node/client';
 import { learnInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../context.ts';
 import type { PersonView } from '../messages.ts';
-import { keptHeight } from '../kept/heights.ts';
+import { keptVault } from '../kept/heights.ts';
 import { placeOf } from './place.ts';
 import { renewKeysLater } from './renewal.ts';
 
@@ -25,12 +25,14 @@ export async function keysOf(
   { signal }: Pick<WorkerContext, 'signal'>,
   unlock: UnlockInput,
 ): Promise<PersonKeys> {
-  const keys = await unlockAccount(await placeOf(signal), unlock, { signal });
+  const place = await placeOf(signal);
+  const vault = await keptVault(toHex(place.chainId));
+  const keys = await unlockAccount({ ...place, vault }, unlock, { signal });
   if (unlock.kind === 'passkey') unlock.prf.fill(0);
   return unlock.person === undefined || unlock.person === '' ? keys : { ...keys, id: fromHex(unlock.person) };
 }
 
-/** A client that takes no older state than this browser has seen of the network before, in any visit. */
+/** A client that refuses an older state, or another history of members, than this browser has verified in any visit. */
 export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: PersonKeys): Promise<PhrClient> {
   const place = await placeOf(context.signal);
   return createClient({
@@ -39,7 +41,8 @@ export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: Per
     nodeId: toHex(place.nodeId),
     backend: place.backend,
     keys,
-    vault: { ...emptyVault(), newestHeight: await keptHeight(toHex(place.chainId)) },
+    members: place.members,
+    vault: await keptVault(toHex(place.chainId)),
     keptKeyrings: async () => (await import('../kept/keyrings.ts')).keptKeyrings(keys),
   });
 }

@@ -1,7 +1,7 @@
 import { fromBase64Url, fromHex, nobleBackend } from '#crypto';
 import { decodeGenesis } from '#consensus/ledger';
 import type { Genesis } from '#consensus/ledger';
-import { genesisSchema } from '#node/client';
+import { genesisSchema, TRUST_NODE } from '#node/client';
 import type { AccountNode } from '#node/client';
 import { askNode, statusOf } from './node-status.ts';
 
@@ -15,7 +15,8 @@ let known: Place | undefined;
 
 /**
  * Asked once for the life of the worker. The genesis comes from the node that also serves this code: whoever wants
- * to check that node itself compares its chain id with a genesis file from elsewhere.
+ * to check that node itself compares its chain id with a genesis file from elsewhere. For the same reason the
+ * pages accept that node's certified member changes without asking for a fingerprint.
  */
 export async function placeOf(signal: AbortSignal): Promise<Place> {
   if (known !== undefined) return known;
@@ -28,6 +29,7 @@ export async function placeOf(signal: AbortSignal): Promise<Place> {
     genesis: decodeGenesis(genesisBytes),
     chainId: fromHex(status.chainId),
     nodeId: fromHex(status.node),
+    members: TRUST_NODE,
   };
   return known;
 }

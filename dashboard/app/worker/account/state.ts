@@ -64,14 +64,14 @@ export class AccountState {
     this.#forget();
   }
 
-  /** Writes down how far the network was seen to be, so that the next visit takes nothing older. */
+  /** Stores the newest verified height and members, so that the next visit accepts nothing that contradicts them. */
   async keepHeight(): Promise<void> {
     const client = this.#signedIn?.client;
     if (client === undefined) return;
     const { newestHeight } = client.vault;
     if (newestHeight <= this.#keptHeight) return;
     this.#keptHeight = newestHeight;
-    await keepHeight(toHex(client.chainId), newestHeight);
+    await keepHeight(toHex(client.chainId), client.vault);
   }
 
   /** Whether these keys are those of the person who is signed in. */

@@ -1,3 +1,5 @@
+import type { MemberTrust } from '#node/client';
+
 /** What this browser keeps between visits. Nothing of it is readable without an account, or worth reading. */
 export interface KeptDraft {
   /** Hex; the name does not tell the form. */
@@ -13,6 +15,8 @@ export interface KeptHeight {
   chain: string;
   /** The newest height whose certificate was verified here. */
   height: number;
+  /** The newest members that were verified here. Absent in entries that earlier releases wrote. */
+  trust?: MemberTrust | null;
 }
 
 /** The contents of a sealed keyring, sealed again under keys of the account. */

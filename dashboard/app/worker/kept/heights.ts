@@ -1,23 +1,37 @@
+import { emptyVault } from '#node/client';
+import type { MemberTrust, Vault } from '#node/client';
 import { ask } from './database.ts';
 import type { KeptHeight } from './database.ts';
 
-/** The newest height of a network that this browser has verified; 0 when it knows none, or keeps nothing. */
-export async function keptHeight(chain: string): Promise<number> {
+/** A vault with the newest height and members of a network that this browser has verified; empty if it has stored none. */
+export async function keptVault(chain: string): Promise<Vault> {
   try {
     const kept = await ask('heights', 'readonly', (heights) => heights.get(chain) as IDBRequest<unknown>);
-    const height = (kept as Partial<KeptHeight> | undefined)?.height;
-    return typeof height === 'number' && Number.isSafeInteger(height) && height > 0 ? height : 0;
+    const { height, trust } = (kept ?? {}) as Partial<KeptHeight>;
+    return {
+      ...emptyVault(),
+      newestHeight: isHeight(height) ? height : 0,
+      trust: isTrust(trust) ? trust : null,
+    };
   } catch {
-    return 0;
+    return emptyVault();
   }
 }
 
-/** Never lowers it: several windows may write at once. */
-export async function keepHeight(chain: string, height: number): Promise<void> {
+/** Stores a vault's height and members. Never lowers the height, because several windows may write at once. */
+export async function keepHeight(chain: string, { newestHeight: height, trust }: Vault): Promise<void> {
   try {
-    if (height <= (await keptHeight(chain))) return;
-    await ask('heights', 'readwrite', (heights) => heights.put({ chain, height } satisfies KeptHeight));
+    if (height <= (await keptVault(chain)).newestHeight) return;
+    await ask('heights', 'readwrite', (heights) =>
+      heights.put({ chain, height, trust } satisfies KeptHeight),
+    );
   } catch {
     // A browser that keeps nothing still verifies everything within this visit.
   }
 }
+
+const isHeight = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
+
+const isTrust = (value: Partial<MemberTrust> | null | undefined): value is MemberTrust =>
+  isHeight(value?.fromHeight) && value.hash instanceof Uint8Array && Number.isSafeInteger(value.timeMs);
