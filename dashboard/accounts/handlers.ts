@@ -74,7 +74,8 @@ function wrapHandlers({ services, wraps, clock }: AccountHandlerParts): Pick<Han
     'POST /unlock': ({ body }) => {
       const lookup = fromHex(body.lookup);
       const { box, isKnown } = wraps.find(lookup);
-      const found = { box: toBase64Url(box), ...(wraps.isFormer(lookup) ? { isFormer: true } : {}) };
+      // Only doors get `isFormer`: clients of release 0.1.0, which never ask for a door, reject the field.
+      const found = { box: toBase64Url(box), ...(wraps.isDoorToFormer(lookup) ? { isFormer: true } : {}) };
       return json(found, isKnown ? {} : { event: { name: 'unlock-missed' } });
     },
     'POST /unlock/evaluations': async ({ actor, body, signal }) => {

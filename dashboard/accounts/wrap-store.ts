@@ -203,10 +203,10 @@ export class WrapStore {
     return { box: encode({ version: 1, nonce, commitment, box: sealed }), isKnown: false };
   }
 
-  /** Whether what this id opens was made with a passphrase alone. */
-  isFormer(lookup: Uint8Array): boolean {
-    const wrap = this.#wrapOf(lookup);
-    return this.#get(`SELECT 1 FROM wraps WHERE lookup = ? AND ${IS_FORMER}`, wrap) !== undefined;
+  /** Whether this id is a door to a wrap that was made with a passphrase alone. */
+  isDoorToFormer(lookup: Uint8Array): boolean {
+    const sql = `SELECT 1 FROM wraps WHERE lookup = (SELECT wrap FROM doors WHERE lookup = ?) AND ${IS_FORMER}`;
+    return this.#get(sql, lookup) !== undefined;
   }
 
   close(): void {

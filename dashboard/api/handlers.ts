@@ -15,8 +15,7 @@ import { adviceHandlers } from '../accounts/advice-handlers.ts';
 import { agentWords } from '../accounts/agent.ts';
 import type { AccountHandlerParts } from '../accounts/handlers.ts';
 import { recoveredHandler } from '../accounts/recovered-handler.ts';
-import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#node/client';
-import type { NodeStatus } from '#node/client';
+import { basicStatusSchema, CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#node/client';
 import { ServiceError } from '#node/services';
 import type { CertifiedHead, Conversions, DirectoryAnswer, NodeServices } from '#node/services';
 import { mailHandlers } from '../mail/handlers.ts';
@@ -58,14 +57,6 @@ export function createHandlers(parts: HandlerParts): Handlers {
   };
 }
 
-function withoutDetails(details: NodeStatus): NodeStatus {
-  const { copies: _, rules: __, ...status } = details;
-  const validators = details.validators.map(({ id, name, self, connected, height }) => {
-    return { id, name, self, connected, height };
-  });
-  return { ...status, validators };
-}
-
 type HandlersOf<Keys extends RouteKey> = Pick<Handlers, Keys>;
 
 function networkHandlers({
@@ -83,7 +74,8 @@ function networkHandlers({
   | 'GET /openapi.json'
 > {
   return {
-    'GET /status': () => json(withoutDetails(services.status())),
+    // Parsing keeps only the fields that the schema lists.
+    'GET /status': () => json(basicStatusSchema.parseAnswer(services.status())),
     'GET /status/details': () => {
       const expiresAtMs = certificateExpiresAtMs();
       return json({ ...services.status(), ...(expiresAtMs && { certificateExpiresAtMs: expiresAtMs }) });

@@ -6,6 +6,7 @@ import {
   adviceRequestSchema,
   adviceThreadsSchema,
   backupsSchema,
+  basicStatusSchema,
   certifiedHeadSchema,
   challengeRequestSchema,
   challengeSchema,
@@ -95,6 +96,7 @@ export const REQUEST_SCHEMAS = {
 
 /** The same for answers. */
 export const RESPONSE_SCHEMAS = {
+  basicStatusSchema,
   statusSchema,
   genesisSchema,
   certifiedHeadSchema,

@@ -176,7 +176,7 @@ async function genesisOf(
     signal: AbortSignal.timeout(GENESIS_TIMEOUT_MS),
   });
   const text = await response.text();
-  const parsed = text.length > GENESIS_TEXT_MAX ? undefined : genesisSchema.safeParse(jsonOf(text));
+  const parsed = text.length > GENESIS_TEXT_MAX ? undefined : genesisSchema.safeParseAnswer(jsonOf(text));
   if (!response.ok || parsed?.success !== true) throw new GatewayError('other-network');
   const genesis = fromBase64Url(parsed.data.genesis);
   const { chainId } = createClient({ baseUrl: code.nodeUrl, genesis, nodeId: toHex(code.nodeId), backend });

@@ -137,8 +137,9 @@ async function boxOf(
 }
 
 async function openAlone(api: NodeApi, secrets: AccountSecrets, options: CallOptions): Promise<Opened> {
-  const { box, isFormer } = await boxOf(api, secrets, options);
-  return { ...unwrapAccount(secrets, box), isFormer };
+  const { box } = await boxOf(api, secrets, options);
+  // A passphrase that opens the account without another institution always needs to be strengthened.
+  return { ...unwrapAccount(secrets, box), isFormer: true };
 }
 
 /**

@@ -35,8 +35,8 @@ export const wrapsSchema = object({
 });
 export const unlockRequestSchema = object({ lookup: hex32 });
 /**
- * An unknown id gets a box too, which nothing opens. `isFormer`: this way in was made with a passphrase alone, and is to be
- * made anew.
+ * An unknown id gets a box too, which nothing opens. `isFormer`: this door leads to a wrap that was made with a passphrase
+ * alone and should be replaced.
  */
 export const unlockedSchema = object({ box: base64Url, isFormer: optional(bool()) });
 

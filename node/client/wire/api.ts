@@ -45,7 +45,17 @@ export type CopyStatus = ShapeOf<typeof copiesSchema>;
 const LOST_PARTS = ['ledger', 'journal', 'accounts', 'blocks'] as const;
 export type LostPart = (typeof LOST_PARTS)[number];
 
-export const statusSchema = object({
+const basicValidatorSchema = object({
+  id: hex32,
+  name: text(),
+  self: bool(),
+  connected: bool(),
+  /** Height of the newest signed head statement heard from it, or null. */
+  height: nullable(int()),
+});
+
+/** The answer of `GET /status`. It must not gain a field: clients of release 0.1.0 reject fields that they do not know. */
+export const basicStatusSchema = object({
   node: hex32,
   name: text(),
   version: text(),
@@ -62,21 +72,24 @@ export const statusSchema = object({
   condition: choice(['working', 'stopped', 'syncing']),
   quorum: int(),
   reachable: int(),
+  validators: list(basicValidatorSchema),
+  mempool: int(),
+  startedAtMs: int(),
+  /** Present once two certified blocks of one height were seen: `evidence` proves it to anybody with the genesis. */
+  fork: optional(object({ height: int(), evidence: base64Url })),
+});
+
+/** The answer of `GET /status/details`. New fields of the status go here. */
+export const statusSchema = object({
+  ...basicStatusSchema.fields,
   validators: list(
     object({
-      id: hex32,
-      name: text(),
-      self: bool(),
-      connected: bool(),
-      /** Height of the newest signed head statement heard from it, or null. */
-      height: nullable(int()),
+      ...basicValidatorSchema.fields,
       /** The newest version of the ledger's rules that its node says it knows, and its release; null: it has not said. */
       rules: optional(nullable(int())),
       release: optional(nullable(text())),
     }),
   ),
-  mempool: int(),
-  startedAtMs: int(),
   /** How far the others' clocks are ahead of this node's. */
   othersAheadMs: optional(int()),
   /** Versions of the ledger's rules: of the next block, the newest that this node knows, and a change to come. */
@@ -89,8 +102,6 @@ export const statusSchema = object({
       coming: nullable(int()),
     }),
   ),
-  /** Present once two certified blocks of one height were seen: `evidence` proves it to anybody with the genesis. */
-  fork: optional(object({ height: int(), evidence: base64Url })),
   /** Once this node has counted. */
   copies: optional(copiesSchema),
   /** What was missing on this node's disk when it started, and is not there again. */
@@ -223,8 +234,7 @@ export type BlockEvent = ShapeOf<typeof blockEventSchema>;
 
 /** Every route: the OpenAPI document, the authorization matrix and the router-table tests are made from this. */
 export const ROUTES = [
-  /** Without what was added since release 0.1.0: its clients refuse an answer with names that they do not know. */
-  { method: 'GET', path: '/status', access: 'public', response: 'statusSchema' },
+  { method: 'GET', path: '/status', access: 'public', response: 'basicStatusSchema' },
   { method: 'GET', path: '/status/details', access: 'public', response: 'statusSchema' },
   { method: 'GET', path: '/events', access: 'public', response: 'event-stream' },
   { method: 'GET', path: '/genesis', access: 'public', response: 'genesisSchema' },

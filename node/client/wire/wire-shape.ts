@@ -69,9 +69,14 @@ export class Shape<out T> {
     return this.safeParse(value, 'left-out');
   }
 
+  /** Parses a node's answer and drops unknown fields at any depth. @throws ClientError `answer-malformed` */
+  parseAnswer(value: unknown): T {
+    return this.parse(value, 'left-out');
+  }
+
   /** @throws ClientError `answer-malformed` */
-  parse(value: unknown): T {
-    const result = this.safeParse(value);
+  parse(value: unknown, strangers: Strangers = 'refused'): T {
+    const result = this.safeParse(value, strangers);
     if (result.success) return result.data;
     throw new ClientError('answer-malformed', { what: result.fault.path.join('.') });
   }
@@ -234,16 +239,18 @@ export function object<F extends Fields>(fields: F): ObjectShape<F> {
   return new ObjectShape(fields);
 }
 
-/** Text, number, truth or null by any name but `__proto__`. */
+/** Strings, numbers, booleans or null under any name but `__proto__`. In an answer, a fact of another type is dropped. */
 export function facts(): Shape<Record<string, string | number | boolean | null>> {
   const schema = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean', 'null'] } };
-  return new Shape(schema, (value, path) => {
+  return new Shape(schema, (value, path, strangers) => {
     if (!isRecord(value)) throw new Departure(path, 'invalid_type');
-    const entries = Object.entries(value).map(([name, fact]) => {
+    const entries = Object.entries(value).flatMap(([name, fact]) => {
       if (name === '__proto__') throw new Departure(path, 'unrecognized_keys');
       const isPlain = fact === null || typeof fact === 'string' || typeof fact === 'boolean';
-      if (!isPlain && !Number.isFinite(fact)) throw new Departure([...path, name], 'invalid_union');
-      return [name, fact as string | number | boolean | null] as const;
+      if (isPlain || Number.isFinite(fact))
+        return [[name, fact as string | number | boolean | null] as const];
+      if (strangers === 'refused') throw new Departure([...path, name], 'invalid_union');
+      return [];
     });
     return Object.fromEntries(entries);
   });

@@ -169,6 +169,9 @@ describe('a passphrase that other institutions take part in', () => {
     const first = await find();
     expect(toHex(first.id)).toBe(toHex(maria.id));
     expect(sent.at(-1)?.body).toContain(lookup);
+    // Clients of release 0.1.0 ask in this way, and reject any other field.
+    const unlocked = await served.ask({ method: 'POST', path: '/api/v1/unlock', json: { lookup } });
+    expect(unlocked.json()).toEqual({ box });
     served.clock.advance(60_000);
     // The node has given it doors: what the passphrase gives alone is not named any more, whatever is typed.
     const isNamed = async (): Promise<boolean> => {
@@ -182,5 +185,16 @@ describe('a passphrase that other institutions take part in', () => {
     await next.account.strengthenPassphrase();
     expect((await next.account.wraps()).map((one) => one.lookup)).not.toContain(lookup);
     expect(toHex((await find()).id)).toBe(toHex(maria.id));
+  });
+
+  it('that opened the account alone gets doors at that sign-in', async () => {
+    const alone = { name: 'maria', passphrase: 'five herons in the reeds' };
+    services.away = [1, 2, 3];
+    await client().account.addPassphrase(alone);
+    const keys = await unlockAccount(place(), { kind: 'passphrase', ...alone });
+    services.away = [];
+    const next = createClient({ ...place(), genesis: network.genesisBytes, nodeId: toHex(nodeId), keys });
+    await next.account.strengthenPassphrase();
+    expect(sent.at(-1)).toMatchObject({ path: '/wraps', body: expect.stringContaining('"doors"') as string });
   });
 });

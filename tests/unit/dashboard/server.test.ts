@@ -334,24 +334,12 @@ describe('a service that takes its time', () => {
     ]);
   });
 
-  it('tells clients of release 0.1.0, who refuse what they do not know, nothing new of its status', async () => {
-    const served = await serve();
-    const rules = { inForce: 1, known: 2, next: null, coming: 2 };
-    const { copies, ...plain } = served.services.statusWith(4);
-    const validators = plain.validators.map((validator) => ({ ...validator, rules: 2, release: '0.2.0' }));
-    served.services.current = { ...plain, validators, copies, rules };
-    const answerOf = async (path: string): Promise<unknown> =>
-      JSON.parse((await served.ask({ path: `/api/v1${path}` })).bytes.toString());
-    expect(await answerOf('/status')).toEqual(plain);
-    expect(await answerOf('/status/details')).toEqual(served.services.current);
-  });
-
   it('never sends what the wire does not name', async () => {
     const served = await serve();
     served.services.current = { ...served.services.statusWith(4), secret: 'key' } as ReturnType<
       FakeServices['statusWith']
     >;
-    const reply = await served.ask({ path: '/api/v1/status' });
+    const reply = await served.ask({ path: '/api/v1/status/details' });
     expect(reply.status).toBe(500);
     expect(reply.bytes.toString()).not.toContain('secret');
   });

@@ -11,6 +11,6 @@ export async function askNode(path: string, signal: AbortSignal): Promise<unknow
 
 /** What the node says of itself and its network: asked once for the life of the worker, its word, not proven. */
 export async function statusOf(signal: AbortSignal): Promise<NodeStatus> {
-  known ??= statusSchema.parse(await askNode('/status/details', signal));
+  known ??= statusSchema.parseAnswer(await askNode('/status/details', signal));
   return known;
 }

@@ -21,7 +21,7 @@ let known: Place | undefined;
 export async function placeOf(signal: AbortSignal): Promise<Place> {
   if (known !== undefined) return known;
   const status = await statusOf(signal);
-  const genesisBytes = fromBase64Url(genesisSchema.parse(await askNode('/genesis', signal)).genesis);
+  const genesisBytes = fromBase64Url(genesisSchema.parseAnswer(await askNode('/genesis', signal)).genesis);
   known = {
     baseUrl: globalThis.location.origin,
     backend: nobleBackend,
