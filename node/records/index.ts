@@ -16,7 +16,7 @@ export { appointmentOf, appointmentResource, cancelledAppointment } from './fhir
 export type { AppointmentEntry } from './fhir/appointment.ts';
 export { attach, documentReference } from './fhir/attach.ts';
 export type { AttachInit } from './fhir/attach.ts';
-export { auditEventsOf } from './fhir/audit-export.ts';
+export { auditEventOf, auditEventsOf } from './fhir/audit-export.ts';
 export type { AuditFacts } from './fhir/audit-export.ts';
 export { encodeResource, RESOURCE_SCHEMAS } from './fhir/author.ts';
 export type { Authored, AuthoredType } from './fhir/author.ts';
@@ -66,6 +66,7 @@ export type {
   RejectCode,
   RejectFacts,
 } from './import/import-item.ts';
+export { flagsOf } from './flags-of.ts';
 export { keywordsOf, KEYWORDS_MAX } from './keywords.ts';
 export { escapeMarkup } from './markup.ts';
 export { MESSAGE_LENGTH_MAX, messageKeyword, messageTextOf } from './message.ts';
