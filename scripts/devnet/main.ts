@@ -1,12 +1,8 @@
-import { addNodeCommand } from './add-node.ts';
-import { accountsCommand, envCommand, logsCommand, statusCommand } from './inspect.ts';
+import { DEVNET_COMMANDS } from './commands.ts';
 import { DevnetError } from './devnet-error.ts';
-import { demoCommand } from './demo/command.ts';
-import { downCommand, faultCommand, resetCommand } from './fault.ts';
 import { runCommandLine } from './node-cli.ts';
 import type { CliIo, CommandLine } from './node-cli.ts';
 import { DEVNET_COMMAND } from './programs.ts';
-import { upCommand } from './up.ts';
 
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
@@ -20,18 +16,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 const DEVNET: CommandLine = {
   program: DEVNET_COMMAND,
   about: 'A PHR Mesh network on this machine, for development: real processes, public keys.',
-  commands: [
-    upCommand,
-    statusCommand,
-    envCommand,
-    accountsCommand,
-    logsCommand,
-    demoCommand,
-    addNodeCommand,
-    faultCommand,
-    resetCommand,
-    downCommand,
-  ],
+  commands: DEVNET_COMMANDS,
   describeError: (error) =>
     stop.signal.aborted
       ? 'ended as you asked'

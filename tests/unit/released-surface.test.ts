@@ -1,0 +1,191 @@
+/**
+ * Every name that a release offered still exists. Each release lists its names, one per line, in
+ * tests/fixtures/released/<release>/surface.txt. If this test fails, restore the name; never edit the list.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { afterAll, describe, expect, it } from 'vitest';
+import * as crypto from '#crypto';
+import * as native from '#crypto/native';
+import { encodeGenesis } from '#consensus/ledger';
+import { createMonitor } from '#dashboard';
+import { phrCommandLine } from '#node/cli';
+import type { Command } from '#node/cli';
+import * as client from '#node/client';
+import { configSchema, settingsOf } from '#node/config';
+import * as records from '#node/records';
+import { MailNotices } from '../../node/client/account/mail.ts';
+import { Files } from '../../node/client/records/files.ts';
+import { Advice } from '../../node/client/sharing/advice.ts';
+import * as sdk from '../../node/sdk.ts';
+import { DEVNET_COMMANDS } from '../../scripts/devnet/commands.ts';
+import { FakeServices } from './dashboard/fake-services.ts';
+import { ManualClock, recordingLogger } from './dashboard/harness.ts';
+import { backend, genesisOf, node } from './ledger/consortium.ts';
+
+const FIXTURES = new URL('../fixtures/released/', import.meta.url);
+
+/** The lists were taken from help texts. These two lines are flags of other commands that a help text mentions. */
+const NEVER_OFFERED: Record<string, string[]> = {
+  '0.1.0': ['phr keys --administrator'], // phr init --administrator
+  '7e0c392': ['phr devnet env --silent'], // npm run --silent
+};
+
+const MODULES = new Map<string, object>([
+  ['#crypto', crypto],
+  ['#node/client', client],
+  ['#node/records', records],
+  ['phr-mesh', sdk],
+  ['phr-mesh/native', native],
+]);
+/** The classes behind `client.records` and the like. A part that loads lazily is a proxy, which claims every name. */
+const CLIENT_PARTS = {
+  account: client.Account,
+  advice: Advice,
+  audit: client.Audit,
+  care: client.Care,
+  chain: client.Chain,
+  consortium: client.Consortium,
+  emergencies: client.Emergencies,
+  erasure: client.Erasure,
+  files: Files,
+  guardians: client.Guardians,
+  identities: client.Identities,
+  mail: MailNotices,
+  people: client.People,
+  profiles: client.Profiles,
+  records: client.Records,
+  recoveries: client.Recoveries,
+  rotation: client.Rotation,
+  sharing: client.Sharing,
+};
+const { commands } = phrCommandLine(() => Promise.reject(new Error('no command runs in this test')));
+const settings = settingsOf(configSchema);
+// The client sends no request in this test.
+const phrClient = client.createClient({
+  baseUrl: 'http://127.0.0.1',
+  genesis: encodeGenesis(genesisOf()),
+  nodeId: crypto.toHex(node('north').id),
+  backend,
+});
+const monitor = createMonitor({
+  services: new FakeServices(),
+  host: '127.0.0.1',
+  port: 0,
+  freeBytes: () => Promise.resolve(0),
+  certificateExpiresAtMs: () => undefined,
+  mailFigures: () => undefined,
+  clock: new ManualClock(),
+  logger: recordingLogger(),
+});
+const { port: monitorPort } = await monitor.start();
+afterAll(() => monitor.stop());
+
+/** Whether `name` or `name.member` exists. A member of a class may be static or belong to its instances. */
+function hasName(owner: object | undefined, path: string): boolean {
+  const [name = '', member, ...rest] = path.split('.');
+  if (owner === undefined || !(name in owner) || rest.length > 0) return false;
+  if (member === undefined) return true;
+  const value: unknown = Reflect.get(owner, name);
+  if (typeof value === 'function' && member in (value.prototype ?? {})) return true;
+  // Every function has a `name` and a `length`, which must not pass for a member.
+  return typeof value === 'function'
+    ? Object.hasOwn(value, member) && !(member in Function.prototype)
+    : member in Object(value);
+}
+
+function hasCommand(among: readonly Command[], [name, word, ...rest]: string[]): boolean {
+  const command = among.find((candidate) => candidate.name === name);
+  if (command === undefined) return false;
+  if (word === undefined) return true;
+  if (name === 'devnet') return hasCommand(DEVNET_COMMANDS, [word, ...rest]);
+  if (rest.length > 0) return false;
+  if (word.startsWith('--')) return Object.hasOwn(command.options, word.slice(2));
+  return subcommandsOf(command).includes(word);
+}
+
+/** Subcommands are alternatives in the usage line (`<a | b>`, `a <file> | b <file>`) or rows of the help. */
+function subcommandsOf({ usage, help }: Command): string[] {
+  const matches = usage.startsWith('<step>')
+    ? help.matchAll(/^ {2}([a-z-]+) {2}/gm)
+    : usage.matchAll(/(?:^<?|\| )([a-z][a-z-]*)/g);
+  return Array.from(matches, ([, word]) => word!);
+}
+
+/** Whether today's product offers what a line names. Throws for a line that it does not understand. */
+async function isOffered(line: string): Promise<boolean> {
+  const [kind = '', ...words] = line.split(' ');
+  const [first = '', second = ''] = words;
+  if (kind === 'phr') return hasCommand(commands, words);
+  if (words.length === 1) {
+    if (kind.startsWith('#')) return hasName(MODULES.get(kind), first);
+    if (kind === 'client')
+      return hasName(phrClient, first) && (!first.includes('.') || hasName(CLIENT_PARTS, first));
+    if (kind === 'config') return settings.some(({ name }) => name === first);
+    if (kind === 'env') return settings.some(({ variable }) => variable === first);
+  }
+  if (words.length === 2) {
+    if (kind === 'export') return hasName(MODULES.get(first), second);
+    if (kind === 'code' && first === 'client')
+      return client.CLIENT_ERROR_CODES.some((code) => code === second);
+    if (kind === 'route')
+      return client.ROUTES.some(({ method, path }) => method === first && path === second);
+    if (kind === 'monitor')
+      return (await fetch(`http://127.0.0.1:${monitorPort}${second}`, { method: first })).ok;
+  }
+  throw new Error(`unknown kind of line: "${line}"`);
+}
+
+async function missingFrom(lines: string[]): Promise<string[]> {
+  const offered = await Promise.all(lines.map(isOffered));
+  return lines.filter((_, i) => !offered[i]);
+}
+
+describe('the names that releases offered', () => {
+  it.each(readdirSync(FIXTURES))('all exist today: %s', async (release) => {
+    const lines = readFileSync(new URL(`${release}/surface.txt`, FIXTURES), 'utf8')
+      .trimEnd()
+      .split('\n');
+    expect(lines.length).toBeGreaterThan(600);
+    expect(await missingFrom(lines)).toEqual(NEVER_OFFERED[release] ?? []);
+  });
+
+  it('include the prefix of the routes', () => {
+    expect(client.API_PREFIX).toBe('/api/v1');
+  });
+
+  it('control: a missing name of each kind is reported', async () => {
+    const lines = [
+      '#crypto gone',
+      '#gone toHex',
+      '#node/client Account.gone',
+      '#node/client Account.name',
+      'export phr-mesh gone',
+      'export phr-mesh wire.gone',
+      'export phr-mesh/native toHex',
+      'client gone',
+      'client records.gone',
+      'code client gone',
+      'config api.gone',
+      'env PHR_GONE',
+      'monitor GET /gone',
+      'monitor POST /healthz',
+      'route GET /gone',
+      'route DELETE /status',
+      'phr gone',
+      'phr status --out',
+      'phr backup gone',
+      'phr backup config',
+      'phr gateway gone',
+      'phr devnet gone',
+      'phr devnet down --fresh',
+    ];
+    expect(await missingFrom(lines)).toEqual(lines);
+  });
+
+  it.each(['header x-phr', 'code ledger malformed', 'config api.port extra', ''])(
+    'control: the unknown line "%s" fails',
+    async (line) => {
+      await expect(missingFrom([line])).rejects.toThrow('unknown kind of line');
+    },
+  );
+});
