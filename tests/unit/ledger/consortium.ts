@@ -89,8 +89,8 @@ export const tag16 = (name: string): Uint8Array => id32(`tag ${name}`).slice(0, 
 const shown = (name: string): Uint8Array => (name.startsWith('~') ? tag16(name).slice(0, 8) : tag16(name));
 export const link = (name: string): CID => linkOf('dag-cbor', utf8(name));
 
-export function genesisOf(name = 'test'): Genesis {
-  const institutions = INSTITUTIONS.map((institution) => {
+export function genesisOf(name = 'test', version = 1, founders: readonly string[] = INSTITUTIONS): Genesis {
+  const institutions = founders.map((institution) => {
     const { id, validator, seal } = node(institution);
     return {
       id,
@@ -106,7 +106,13 @@ export function genesisOf(name = 'test'): Genesis {
     };
   });
   return decodeGenesis(
-    encodeGenesis({ version: 1, name, timeMs: START_MS, parameters: defaultParameters(4), institutions }),
+    encodeGenesis({
+      version,
+      name,
+      timeMs: START_MS,
+      parameters: defaultParameters(founders.length),
+      institutions,
+    }),
   );
 }
 
@@ -377,12 +383,12 @@ let standard: Consortium | undefined;
  * t1 of tom; a grant of alice to bob over maria's records. A fresh copy each time.
  */
 export function standardConsortium(): Consortium {
-  standard ??= makeStandard();
+  standard ??= addStandardActors(new Consortium());
   return standard.fork();
 }
 
-function makeStandard(): Consortium {
-  const chain = new Consortium();
+/** Adds the people, records and grant of `standardConsortium` to a chain. */
+export function addStandardActors(chain: Consortium): Consortium {
   chain.admit('maria', 'patient', 'north');
   chain.admit('tom', 'patient', 'east');
   chain.admit('alice', 'doctor', 'north');

@@ -68,8 +68,7 @@ function addCare(chain: Consortium): Scene['emergencies'] {
 }
 
 /** Both patients with everything that a kind can be about. */
-export function scene(): Scene {
-  const chain = standardConsortium();
+export function scene(chain = standardConsortium()): Scene {
   chain.admit('dan', 'doctor', 'east');
   chain.assign('tom', 'dan', 'east');
   chain.must('tom', 'device.enrol', chain.device('tom', 'watch'));

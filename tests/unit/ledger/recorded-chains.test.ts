@@ -10,6 +10,10 @@ import {
   decodeGenesis,
   decodeTransaction,
   genesisState,
+  headerVersionAt,
+  RULES_KNOWN,
+  rulesAt,
+  TRANSACTION_KINDS,
   validatorsAt,
   validatorsHashAt,
   ValidatorHistory,
@@ -18,25 +22,62 @@ import type { LedgerState } from '#consensus/ledger';
 import { decodeChain } from '../../vectors/chains/recorded-chain.ts';
 
 /**
- * What releases wrote replays for good: every rule and format that a later one changes has a version of its own, which
- * none of these blocks is judged by. When this fails, the rule that refuses the block lacks its version; the recorded
- * chain is right.
+ * Released versions of the ledger's rules are frozen: every recorded block must give the same state, and every recorded
+ * refusal the same code. If this test fails, a rule changed without a new version. Never record a chain again.
  */
 const FOLDER = new URL('../../vectors/chains/', import.meta.url);
-/** The newest state root of each, as its own release had it, and how many kinds of transactions it has. */
-const RECORDED: Readonly<Record<string, { root: string; kinds: number }>> = {
+
+interface Summary {
+  /** The state root after the last block. */
+  root: string;
+  /** For each version of the rules: the first block that it judges, and how many transaction kinds it commits. */
+  versions: Record<number, { from: number; kinds: number }>;
+  refusals: number;
+}
+
+const RECORDED: Readonly<Record<string, Summary>> = {
   'rules-1.chain': {
     root: '467cf077f1c35d883c64d7bf180c34860ab0453e464a5bbf2da3e32890e6b8ac',
-    kinds: 25,
+    versions: { 1: { from: 1, kinds: 25 } },
+    refusals: 0,
+  },
+  'rules-2.chain': {
+    root: 'a072a02b8fbd84d9e362e4d37e59042fbacf11849ac81e247ea1a96b0b1d9671',
+    versions: { 1: { from: 1, kinds: 8 }, 2: { from: 60, kinds: 52 } },
+    refusals: 34,
+  },
+  'rules-2-genesis.chain': {
+    root: '8544501ebee0d36004383124a3ccfe609f0b87f8a0bc12b39bd31ebf22c20f5e',
+    versions: { 2: { from: 1, kinds: 8 } },
+    refusals: 18,
+  },
+  'rules-3.chain': {
+    root: '321d560970e411951e798cfcbe840c48bf60e8051a59bddcb342844b9f94df16',
+    versions: { 2: { from: 1, kinds: 9 }, 3: { from: 60, kinds: 52 } },
+    refusals: 44,
+  },
+  'rules-3-genesis.chain': {
+    root: 'e8f00a65a8be638ef8e503bb639bbb3834a34e3761c82ef0d426c8c69104511c',
+    versions: { 3: { from: 1, kinds: 10 } },
+    refusals: 20,
+  },
+  'rules-3-clinic.chain': {
+    root: '4989fddb9f4e0ab6e47acca97f1ce1f49980e453abe8c2ba9a83a10641f82325',
+    versions: { 3: { from: 1, kinds: 26 } },
+    refusals: 0,
   },
 };
 
 const backend = await createNativeBackend();
 
 function chainOf(name: string) {
-  const { genesis: bytes, blocks } = decodeChain(new Uint8Array(readFileSync(new URL(name, FOLDER))));
+  const {
+    genesis: bytes,
+    blocks,
+    refusals,
+  } = decodeChain(new Uint8Array(readFileSync(new URL(name, FOLDER))));
   const genesis = decodeGenesis(bytes);
-  return { genesis, chainId: chainIdOf(genesis), blocks };
+  return { genesis, chainId: chainIdOf(genesis), blocks, refusals };
 }
 
 /** Runs a block on the state before it; the code of the refusal, or the state after it. */
@@ -59,7 +100,8 @@ describe('the recorded chains of releases', () => {
   test.each(Object.entries(RECORDED))('%s replays from its first block to the same root', (name, known) => {
     const chain = chainOf(name);
     const history = new ValidatorHistory(backend, chain.genesis);
-    const kinds = new Set<string>();
+    const versions = new Map<number, { from: number; kinds: Set<string> }>();
+    let refusals = 0;
     let state = genesisState(chain.genesis);
     let parent = chain.chainId;
     for (const item of chain.blocks) {
@@ -68,15 +110,48 @@ describe('the recorded chains of releases', () => {
       expect(bodyMatchesHeader(block) && equalBytes(header.parentHash, parent)).toBe(true);
       parent = hashHeader(header);
       history.verifyHead(encodeHeader(header), item.certificate);
-      for (const wire of transactions) kinds.add(decodeTransaction(wire).transaction.kind);
+      const before = state;
+      const getBefore = (key: Uint8Array): Uint8Array | undefined => before.get(key);
+      expect(headerVersionAt(getBefore, header.height), `block ${header.height}`).toBe(header.version);
+      const rules = rulesAt(getBefore, header.height);
+      if (!versions.has(rules)) versions.set(rules, { from: header.height, kinds: new Set() });
+      for (const wire of transactions)
+        versions.get(rules)!.kinds.add(decodeTransaction(wire).transaction.kind);
+      for (const { height, timeMs, transaction, code } of chain.refusals) {
+        if (height !== header.height) continue;
+        const outcome = run(chain, state, {
+          ...block,
+          header: { ...header, time: timeMs },
+          transactions: [transaction],
+          evidence: [],
+        });
+        expect(typeof outcome === 'string' ? outcome : 'accepted', `refusal at ${height}`).toBe(code);
+        refusals++;
+      }
       const after = run(chain, state, block);
       if (typeof after === 'string') throw new Error(`block ${header.height}: ${after}`);
       expect(toHex(after.root), `block ${header.height}`).toBe(toHex(header.stateRoot));
       state = after;
       const get = (key: Uint8Array): Uint8Array | undefined => after.get(key);
       expect(validatorsHashAt(get, header.height + 1)).toEqual(header.nextValidatorsHash);
+      if (!equalBytes(header.validatorsHash, header.nextValidatorsHash))
+        history.follow({
+          header: encodeHeader(header),
+          certificate: item.certificate,
+          validators: validatorsAt(get, header.height + 1),
+        });
     }
-    expect({ root: toHex(state.root), kinds: kinds.size }).toEqual(known);
+    const counted = Array.from(versions, ([version, { from, kinds }]) => [
+      version,
+      { from, kinds: kinds.size },
+    ]);
+    expect({ root: toHex(state.root), versions: Object.fromEntries(counted), refusals }).toEqual(known);
+  });
+
+  test('cover every transaction kind of the newest version of the rules', () => {
+    expect(RECORDED[`rules-${RULES_KNOWN}.chain`]?.versions[RULES_KNOWN]?.kinds).toBe(
+      TRANSACTION_KINDS.length,
+    );
   });
 
   test('control: a block of which one transaction had no effect does not replay', () => {

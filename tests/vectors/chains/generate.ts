@@ -16,6 +16,6 @@ const blocks = Array.from({ length: store.head()?.height ?? 0 }, (_, i) => store
   (block) => block ?? [],
 );
 store.close();
-const recorded = encodeChain({ genesis: new Uint8Array(readFileSync(genesisFile)), blocks });
+const recorded = encodeChain({ genesis: new Uint8Array(readFileSync(genesisFile)), blocks, refusals: [] });
 writeFileSync(new URL(`${name}.chain`, import.meta.url), recorded, { flag: 'wx' });
 process.stdout.write(`${blocks.length} blocks, ${recorded.length} bytes\n`);

@@ -7,11 +7,21 @@ const CHAIN_BYTES_MAX = 64 * 1024 * 1024;
 export interface RecordedChain {
   readonly genesis: Uint8Array;
   readonly blocks: readonly { readonly block: Uint8Array; readonly certificate: Uint8Array }[];
+  /** Blocks only show what the rules accept. These show what they must keep refusing. */
+  readonly refusals: readonly RecordedRefusal[];
 }
 
-/** DAG-CBOR `[genesis, [[block, certificate], ...]]` under Brotli. */
-export function encodeChain({ genesis, blocks }: RecordedChain): Uint8Array {
-  const plain = encode([genesis, blocks.map(({ block, certificate }) => [block, certificate])]);
+/** A transaction that the rules refused with `code` when it was offered for the block at `height`. */
+export interface RecordedRefusal {
+  readonly height: number;
+  readonly timeMs: number;
+  readonly transaction: Uint8Array;
+  readonly code: string;
+}
+
+/** DAG-CBOR `[genesis, [[block, certificate], ...], refusals]` under Brotli. The oldest file has no refusals. */
+export function encodeChain({ genesis, blocks, refusals }: RecordedChain): Uint8Array {
+  const plain = encode([genesis, blocks.map(({ block, certificate }) => [block, certificate]), refusals]);
   const params = {
     [constants.BROTLI_PARAM_QUALITY]: constants.BROTLI_MAX_QUALITY,
     [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS,
@@ -21,9 +31,9 @@ export function encodeChain({ genesis, blocks }: RecordedChain): Uint8Array {
 }
 
 export function decodeChain(bytes: Uint8Array): RecordedChain {
-  const [genesis, blocks] = decode(new Uint8Array(brotliDecompressSync(bytes)), CHAIN_BYTES_MAX) as [
-    Uint8Array,
-    [Uint8Array, Uint8Array][],
-  ];
-  return { genesis, blocks: blocks.map(([block, certificate]) => ({ block, certificate })) };
+  const [genesis, blocks, refusals = []] = decode(
+    new Uint8Array(brotliDecompressSync(bytes)),
+    CHAIN_BYTES_MAX,
+  ) as [Uint8Array, [Uint8Array, Uint8Array][], RecordedRefusal[]?];
+  return { genesis, blocks: blocks.map(([block, certificate]) => ({ block, certificate })), refusals };
 }

@@ -1,0 +1,147 @@
+import { DOMAIN, encode, grantIdOf, sharingIdOf, signTagged, toHex } from '#crypto';
+import { voteBytes } from '#consensus';
+import { encodeEvidence } from '#consensus/pbft';
+import type { SignedVote } from '#consensus/pbft';
+import {
+  epochAt,
+  identityKeyBytes,
+  MOVE_WINDOW_MS,
+  readHeld,
+  readInstitution,
+  readResharing,
+  reshareThreshold,
+  validatorsAt,
+} from '#consensus/ledger';
+import type { Bodies, TransactionKind } from '#consensus/ledger';
+import {
+  addStandardActors,
+  backend,
+  GRANT_NONCE,
+  id32,
+  INSTITUTIONS,
+  link,
+  node,
+  person,
+  recordId,
+} from '../../../unit/ledger/consortium.ts';
+import { bodyOf, scene } from '../../../unit/ledger/matrix-scene.ts';
+import type { Patient } from '../../../unit/ledger/matrix-scene.ts';
+import type { Recorder } from './recorder.ts';
+
+/** Kinds that the scene of the role matrix has not used yet, in an order in which all of them apply. */
+const STEPS: readonly (readonly [sender: string, kind: TransactionKind, patient?: Patient])[] = [
+  ['north-admin-1', 'person.refuse'],
+  ['north-admin-1', 'person.reinstate'],
+  ['north-admin-1', 'dashboard.declare'],
+  ['maria', 'assignment.request'],
+  ['maria', 'keyring.update'],
+  ['maria', 'grant.refuse'],
+  ['bob', 'access.search'],
+  ['bob', 'access.request'],
+  ['alice', 'access.report'],
+  ['north-admin-1', 'emergency.review'],
+  ['maria', 'emergency.unshare'],
+  ['maria', 'recovery.veto'],
+  ['maria', 'recovery.share'],
+  ['maria', 'recovery.unshare'],
+  ['maria', 'cover.end'],
+  ['maria', 'guardianship.end'],
+  ['maria', 'grant.revoke'],
+  ['maria', 'record.erase'],
+  ['maria', 'device.revoke'],
+  ['maria', 'assignment.end'],
+  ['maria', 'person.move'],
+  ['rita', 'person.rotate-keys'],
+  ['east-admin-1', 'recovery.finish', 'tom'],
+];
+
+/** Commits at least one transaction of every kind under the version in force. The members must be the four founders. */
+export function useEveryKind(chain: Recorder): void {
+  const played = scene(addStandardActors(chain));
+  reportEquivocation(chain);
+  reportFalseConversion(chain);
+  publishIdentityKey(chain);
+  for (const [sender, kind, patient = 'maria'] of STEPS)
+    chain.must(sender, kind, bodyOf(chain, kind, sender, patient, played) as Bodies[typeof kind]);
+  chain.timeMs += MOVE_WINDOW_MS;
+  const maria = person('maria').id;
+  chain.must('west-admin-1', 'person.receive', { person: maria, identifiers: [id32('identifier')] });
+  reshareDeposit(chain);
+  chain.must('maria', 'person.erase', { patient: maria });
+  chain.must('north-admin-1', 'rules.propose', { version: chain.rules + 1, fromHeight: chain.height + 50 });
+}
+
+const signAs = (name: string, domain: Parameters<typeof signTagged>[1], message: Uint8Array): Uint8Array =>
+  signTagged(backend, domain, message, node(name).validator.secretKey);
+
+function reportEquivocation(chain: Recorder): void {
+  const { height } = chain;
+  const validator = validatorsAt(chain.get, height).findIndex(
+    ({ id }) => toHex(id) === toHex(node('east').id),
+  );
+  const vote = (block: string): SignedVote => ({
+    kind: 'commit',
+    height,
+    round: 0,
+    hash: toHex(id32(block)) as NonNullable<SignedVote['hash']>,
+    preparedRound: null,
+    validator,
+    signature: signAs('east', DOMAIN.vote, voteBytes(chain.chainId, 'commit', height, 0, id32(block), null)),
+  });
+  chain.must('ada', 'evidence.equivocation', { votes: encodeEvidence(vote('one'), vote('another')) });
+}
+
+function reportFalseConversion(chain: Recorder): void {
+  const grant = grantIdOf(person('alice').id, person('maria').id, new Uint8Array(16).fill(GRANT_NONCE));
+  const items = [{ record: recordId('r1'), slot: 0, rekey: 0 }];
+  const access = chain.must('bob', 'access.request', { grant, items, purpose: id32('purpose') });
+  const { id, index } = readInstitution(chain.get, node('east').id)!;
+  const { generator } = backend.group;
+  const conversion = { item: 0, E: generator, point: generator, proof: new Uint8Array(64) };
+  const payload = encode({ access, node: id, index, height: chain.height, items: [conversion] });
+  chain.must('bob', 'evidence.proxy', {
+    payload,
+    signature: signAs('east', DOMAIN.proxyResponse, payload),
+    item: 0,
+  });
+}
+
+function publishIdentityKey(chain: Recorder): void {
+  const publicKey = backend.group.generator;
+  const signature = signAs(
+    'north',
+    DOMAIN.identityKey,
+    identityKeyBytes(chain.chainId, node('north').id, publicKey),
+  );
+  chain.must('north-admin-1', 'identity.publish', { publicKey, signature });
+}
+
+/** A member joins, and the holders of an emergency deposit share it again among all five members. */
+function reshareDeposit(chain: Recorder): void {
+  const deposit = chain.deposit('maria', 9);
+  chain.must('maria', 'emergency.share', deposit);
+  const owner = sharingIdOf(deposit.patient, deposit.patient, deposit.nonce);
+  const joinHeight = chain.height + 14;
+  chain.agree(
+    chain.must('north-admin-1', 'membership.admit', chain.application('joiner', joinHeight)),
+    ...INSTITUTIONS,
+  );
+  chain.advance(joinHeight);
+  const { number: epoch, members } = epochAt(chain.get, chain.height + 1);
+  const threshold = reshareThreshold(chain.genesis, readHeld(chain.get, owner)!, members.length);
+  for (const dealer of INSTITUTIONS.slice(0, deposit.threshold)) {
+    const x = BigInt(readInstitution(chain.get, node(dealer).id)!.index);
+    // The ledger checks only the constant term: the old commitments, evaluated at the dealer's index.
+    const commitments = deposit.commitments.map((old) => [
+      backend.group.sum(old.map((point, k) => ({ coefficient: x ** BigInt(k), point }))),
+      ...Array.from({ length: threshold - 1 }, () => backend.group.generator),
+    ]);
+    const boxes = members.map(({ id }) => ({ node: id, box: link(`${dealer} to ${toHex(id)}`) }));
+    chain.expect('ok', chain.signAsNode(dealer, 'reshare.deal', { owner, epoch, commitments, boxes }));
+  }
+  const { deals } = readResharing(chain.get, owner)!;
+  chain.expect(
+    'ok',
+    ...chain.members.map((name) => chain.signAsNode(name, 'reshare.confirm', { owner, epoch, deals })),
+  );
+}

@@ -1,0 +1,147 @@
+/**
+ * Records two chains for a version of the ledger's rules: `node tests/vectors/chains/scripted/generate.ts <version>`.
+ * `rules-<version>.chain` begins one version earlier, votes the new one in, and then uses every transaction kind.
+ * `rules-<version>-genesis.chain` begins at the new version.
+ *
+ * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
+ */
+import { quorum } from '#consensus';
+import { epochAt } from '#consensus/ledger';
+import type { Bodies } from '#consensus/ledger';
+import { genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
+import { useEveryKind } from './every-kind.ts';
+import { Recorder } from './recorder.ts';
+
+const NOT_IN_FORCE = 'rules-not-in-force';
+/** Blocks between a proposal and its effect: enough for all votes. */
+const VOTE_BLOCKS = 14;
+const nina = person('nina').id;
+
+/** For each version, a transaction that the version before it refuses as `rules-not-in-force`. */
+const FIRST_USE: Record<number, (chain: Recorder) => Uint8Array> = {
+  2: (chain) => finishResharing(chain, 'north'),
+  3: (chain) => chain.sign('nina', 'record.anchor', chain.anchor('nina', 'nina', { first: ['~first'] })),
+};
+
+const version = Number(process.argv[2]);
+const firstUse = FIRST_USE[version];
+if (firstUse === undefined) throw new Error(`usage: generate.ts <${Object.keys(FIRST_USE).join(' | ')}>`);
+
+const upgraded = new Recorder(genesisOf('upgraded', version - 1));
+useVersionedRules(upgraded);
+const fromHeight = upgraded.height + VOTE_BLOCKS;
+upgraded.agree(upgraded.must('north-admin-1', 'rules.propose', { version, fromHeight }), ...INSTITUTIONS);
+upgraded.advance(fromHeight - 2);
+upgraded.expect(NOT_IN_FORCE, firstUse(upgraded));
+upgraded.advance(fromHeight - 1);
+upgraded.expect('ok', firstUse(upgraded));
+upgraded.expect(
+  'rules-settled',
+  upgraded.sign('east-admin-1', 'rules.propose', { version, fromHeight: fromHeight + VOTE_BLOCKS }),
+);
+useVersionedRules(upgraded);
+useEveryKind(upgraded);
+
+// The first change of members waits for no resharing, so a fifth founder can leave at once.
+const founded = new Recorder(genesisOf('founded', version, [...INSTITUTIONS, 'founder']));
+const leaveHeight = VOTE_BLOCKS;
+founded.agree(
+  founded.must('north-admin-1', 'membership.remove', {
+    institution: node('founder').id,
+    fromHeight: leaveHeight,
+  }),
+  ...INSTITUTIONS,
+);
+founded.advance(leaveHeight);
+useVersionedRules(founded);
+
+upgraded.save(`rules-${version}`);
+founded.save(`rules-${version}-genesis`);
+
+/** Tries everything that depends on the version, and checks the outcome against the version in force. */
+function useVersionedRules(chain: Recorder): void {
+  admitAndRemove(chain, `visitor-${chain.rules}`);
+  useDeviceRecords(chain, `band-${chain.rules}`);
+}
+
+function finishResharing(chain: Recorder, name: string): Uint8Array {
+  return chain.signAsNode(name, 'reshare.finish', { epoch: epochAt(chain.get, chain.height + 1).number });
+}
+
+/** From version 2, the deciding vote on a removal is refused until a quorum has finished resharing. */
+function admitAndRemove(chain: Recorder, name: string): void {
+  const joinHeight = chain.height + VOTE_BLOCKS;
+  chain.agree(
+    chain.must('north-admin-1', 'membership.admit', chain.application(name, joinHeight)),
+    ...INSTITUTIONS,
+  );
+  chain.advance(joinHeight);
+  const removal = { institution: node(name).id, fromHeight: chain.height + VOTE_BLOCKS };
+  const proposal = chain.must('north-admin-1', 'membership.remove', removal);
+  chain.agree(proposal, 'north', 'east', 'south');
+  chain.must('west-admin-1', 'membership.vote', { proposal });
+  const decidingVote = chain.sign('west-admin-2', 'membership.vote', { proposal });
+  if (chain.rules < 2) chain.expect(NOT_IN_FORCE, finishResharing(chain, 'north'));
+  else {
+    for (const member of chain.members.slice(0, quorum(chain.members.length))) {
+      chain.expect('shares-waiting', decidingVote);
+      chain.expect('ok', finishResharing(chain, member));
+      chain.expect('already-decided-by-sender', finishResharing(chain, member));
+    }
+    chain.expect('reshare-not-due', chain.signAsNode('west', 'reshare.finish', { epoch: 99 }));
+  }
+  chain.expect('ok', decidingVote);
+  chain.advance(removal.fromHeight + VOTE_BLOCKS);
+}
+
+/** From version 3: short search tags, provisional records, and reports about records that have been replaced. */
+function useDeviceRecords(chain: Recorder, device: string): void {
+  if (chain.nonce('nina') === 0) chain.admit('nina', 'patient', 'north');
+  chain.must('nina', 'device.enrol', chain.device('nina', device));
+  const idOf = (name: string) => recordId(name, device, 'nina');
+  const named = (...names: string[]) => ({
+    replaces: names.map((name) => ({ record: idOf(name), tag: tag16(name) })),
+  });
+  const anchor = (
+    records: Record<string, string[]>,
+    more: Partial<Bodies['record.anchor']> = {},
+    by = device,
+  ) => chain.sign(by, 'record.anchor', { ...chain.anchor(by, 'nina', records), ...more });
+  const report = (name: string) =>
+    chain.sign('nina', 'access.report', { patient: nina, records: [idOf(name)], action: 'open' });
+  const provisional = { provisional: true } as const;
+
+  chain.expect('ok', anchor({ plain: ['plain', 'word'] }));
+  if (chain.rules < 3) {
+    chain.expect(NOT_IN_FORCE, anchor({ short: ['short', '~word'] }));
+    chain.expect(NOT_IN_FORCE, anchor({ p1: ['p1'] }, provisional));
+    chain.expect(NOT_IN_FORCE, anchor({ day: ['day'] }, named('plain')));
+    chain.expect('record-unknown', report('p1'));
+    return;
+  }
+  // Only the first short tag of a writer is noted in the state, and short tags may repeat.
+  chain.expect('ok', anchor({ short: ['short', '~word'] }));
+  chain.expect('ok', anchor({ again: ['again', '~word'] }));
+
+  chain.expect('role-not-allowed', anchor({ p1: ['p1'] }, provisional, 'nina'));
+  chain.expect('provisional-wrong', anchor({ p1: ['p1', 'second'] }, provisional));
+  chain.expect('ok', anchor({ p1: ['p1', '~word'], p2: ['p2'] }, provisional));
+  chain.expect('ok', anchor({ p3: ['p3'] }, provisional));
+  // Amended and erased records keep their entries when they are replaced.
+  const [correction] = chain.anchor('nina', 'nina', { correction: ['correction'] }).records;
+  chain.expect(
+    'ok',
+    anchor({ correction: [] }, { records: [{ ...correction!, previous: idOf('p1') }] }, 'nina'),
+  );
+  chain.must('nina', 'record.erase', { patient: nina, records: [idOf('p2')] });
+  chain.expect('provisional-wrong', anchor({ day: ['day'] }, named('p1', 'p2')));
+  chain.expect('provisional-wrong', anchor({ day: ['day'] }, named('p1', 'p2', 'plain')));
+  chain.expect('duplicate', anchor({ day: ['day'] }, named('p1', 'p2', 'p2')));
+  chain.expect('ok', anchor({ day: ['day'] }, named('p1', 'p2', 'p3')));
+  chain.expect('ok', report('p3'));
+
+  // An anchor that replaces nothing makes provisional records permanent.
+  chain.expect('ok', anchor({ p4: ['p4'] }, provisional));
+  chain.expect('ok', anchor({ night: ['night'] }));
+  chain.expect('provisional-wrong', anchor({ late: ['late'] }, named('p4')));
+}
