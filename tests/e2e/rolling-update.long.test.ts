@@ -1,0 +1,80 @@
+/** A network of release 0.1.0 keeps working while its nodes are updated one at a time. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { PhrClient } from '#node/client';
+import { END_GRACE_MS, startNode } from '../../scripts/devnet/nodes.ts';
+import { endProcesses } from '../../scripts/devnet/process-table.ts';
+import { viewNodes, waitReady } from '../../scripts/devnet/readiness.ts';
+import { personKeysOf } from '../../scripts/devnet/seeded-keys.ts';
+import { readState } from '../../scripts/devnet/state-file.ts';
+import { until } from '../until.ts';
+import {
+  expectFirstProgramOutput,
+  expectPatientCanWrite,
+  ReleasedNetwork,
+  statusText,
+  unpackFirstPhr,
+} from './released-network.ts';
+
+const network = new ReleasedNetwork('0.1.0');
+const { dataDir } = network;
+const firstPhr = unpackFirstPhr(network);
+
+beforeAll(() => network.start(firstPhr));
+afterAll(() => network.stop());
+
+/**
+ * Updates one node. A doctor sends one request while the node is down and another when it is back; all four nodes must
+ * then agree on the latest block.
+ */
+async function update(
+  name: string,
+  doctor: PhrClient,
+  [first, second]: readonly [string, string],
+): Promise<void> {
+  const ask = async (account: string): Promise<void> => {
+    const { id } = personKeysOf(doctor.backend, network.plan.seed, account);
+    await doctor.sharing.requestAccess({ patient: id, to: id });
+  };
+  const running = readState(dataDir)!.processes.get(name)!;
+  expect(await endProcesses([running], END_GRACE_MS)).toEqual([]);
+  await ask(first);
+  startNode(dataDir, name);
+  await waitReady(dataDir, [name], { timeoutMs: 300_000 });
+  await ask(second);
+  await until(async () => {
+    const views = await viewNodes(dataDir);
+    const blocks = views.map((view) =>
+      view.answers ? `${view.status.height} ${view.status.hash}` : view.reason,
+    );
+    expect(new Set(blocks).size, blocks.join(', ')).toBe(1);
+  });
+}
+
+/** Names of the nodes that run today's program. Nodes of 0.1.0 report no rules version. */
+const updated = async (): Promise<string[]> =>
+  (await viewNodes(dataDir)).flatMap((view) =>
+    view.answers && view.status.rules !== undefined ? [view.node.name] : [],
+  );
+
+it('two institutions update, one after the other, and every block needs votes of both releases', async () => {
+  expect(await updated()).toEqual([]);
+  const doctor = await network.signIn('elena-petrova', 3);
+  await update('north', doctor, ['mei-tanaka', 'tomasz-nowak']);
+  await update('south', doctor, ['grace-okafor', 'johnnie-hermiston']);
+  expect(await updated()).toEqual(['north', 'south']);
+});
+
+it('the program of that release reads every record, byte for byte', async () => {
+  await expectFirstProgramOutput(network);
+});
+
+it('a patient signs in with her old passphrase, finds her records and adds one', async () => {
+  await expectPatientCanWrite(network);
+});
+
+it.each([
+  ['west', 'has not been updated (control)'],
+  ['north', 'has been updated'],
+])('phr status of that release accepts %s, which %s', async (node) => {
+  expect(await statusText(firstPhr, network, node)).toContain('working');
+});
