@@ -47,19 +47,19 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 34,
   },
   'rules-2-genesis.chain': {
-    root: '8544501ebee0d36004383124a3ccfe609f0b87f8a0bc12b39bd31ebf22c20f5e',
-    versions: { 2: { from: 1, kinds: 8 } },
-    refusals: 18,
+    root: '14ee457f61b476bbb22d621a6f64c6c928c70345078923f6b85c2c9139286b60',
+    versions: { 2: { from: 1, kinds: 9 } },
+    refusals: 21,
   },
   'rules-3.chain': {
     root: '321d560970e411951e798cfcbe840c48bf60e8051a59bddcb342844b9f94df16',
     versions: { 2: { from: 1, kinds: 9 }, 3: { from: 60, kinds: 52 } },
-    refusals: 44,
+    refusals: 45,
   },
   'rules-3-genesis.chain': {
-    root: 'e8f00a65a8be638ef8e503bb639bbb3834a34e3761c82ef0d426c8c69104511c',
-    versions: { 3: { from: 1, kinds: 10 } },
-    refusals: 20,
+    root: 'b2821bd2efc4af4bbce3a753510ba52f25869ee2d784c0a5e698af5c974eaa21',
+    versions: { 3: { from: 1, kinds: 11 } },
+    refusals: 25,
   },
   'rules-3-clinic.chain': {
     root: '4989fddb9f4e0ab6e47acca97f1ce1f49980e453abe8c2ba9a83a10641f82325',

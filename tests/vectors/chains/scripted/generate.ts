@@ -6,7 +6,7 @@
  * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
  */
 import { quorum } from '#consensus';
-import { epochAt } from '#consensus/ledger';
+import { epochAt, PROVISIONAL_RECORDS_MAX } from '#consensus/ledger';
 import type { Bodies } from '#consensus/ledger';
 import { genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
 import { useEveryKind } from './every-kind.ts';
@@ -54,6 +54,10 @@ founded.agree(
 );
 founded.advance(leaveHeight);
 useVersionedRules(founded);
+if (version >= 3) fillProvisionalRecords(founded);
+// A vote that is decided after the proposed height takes effect a few blocks later. The chain ends before then.
+const late = { version: version + 1, fromHeight: founded.height + 4 };
+founded.agree(founded.must('north-admin-1', 'rules.propose', late), ...INSTITUTIONS);
 
 upgraded.save(`rules-${version}`);
 founded.save(`rules-${version}-genesis`);
@@ -125,6 +129,9 @@ function useDeviceRecords(chain: Recorder, device: string): void {
 
   chain.expect('role-not-allowed', anchor({ p1: ['p1'] }, provisional, 'nina'));
   chain.expect('provisional-wrong', anchor({ p1: ['p1', 'second'] }, provisional));
+  const [amendment] = chain.anchor(device, 'nina', { p1: ['p1'] }).records;
+  const amending = { ...provisional, records: [{ ...amendment!, previous: idOf('plain') }] };
+  chain.expect('provisional-wrong', anchor({ p1: [] }, amending));
   chain.expect('ok', anchor({ p1: ['p1', '~word'], p2: ['p2'] }, provisional));
   chain.expect('ok', anchor({ p3: ['p3'] }, provisional));
   // Amended and erased records keep their entries when they are replaced.
@@ -144,4 +151,16 @@ function useDeviceRecords(chain: Recorder, device: string): void {
   chain.expect('ok', anchor({ p4: ['p4'] }, provisional));
   chain.expect('ok', anchor({ night: ['night'] }));
   chain.expect('provisional-wrong', anchor({ late: ['late'] }, named('p4')));
+}
+
+/** A device reaches the limit of provisional records, and cannot exceed it. */
+function fillProvisionalRecords(chain: Recorder): void {
+  chain.must('nina', 'device.enrol', chain.device('nina', 'monitor'));
+  const anchor = (names: string[]) => {
+    const body = chain.anchor('monitor', 'nina', Object.fromEntries(names.map((name) => [name, [name]])));
+    return chain.sign('monitor', 'record.anchor', { ...body, provisional: true });
+  };
+  const names = Array.from({ length: PROVISIONAL_RECORDS_MAX }, (_, i) => `reading ${i}`);
+  while (names.length > 0) chain.expect('ok', anchor(names.splice(0, 64)));
+  chain.expect('provisional-wrong', anchor(['one more']));
 }
