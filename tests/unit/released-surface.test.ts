@@ -23,6 +23,7 @@ import { ManualClock, recordingLogger } from './dashboard/harness.ts';
 import { backend, genesisOf, node } from './ledger/consortium.ts';
 
 const FIXTURES = new URL('../fixtures/released/', import.meta.url);
+const RELEASES = readdirSync(FIXTURES).filter((name) => name !== 'README.md');
 
 /** The lists were taken from help texts. These two lines are flags of other commands that a help text mentions. */
 const NEVER_OFFERED: Record<string, string[]> = {
@@ -141,7 +142,7 @@ async function missingFrom(lines: string[]): Promise<string[]> {
 }
 
 describe('the names that releases offered', () => {
-  it.each(readdirSync(FIXTURES))('all exist today: %s', async (release) => {
+  it.each(RELEASES)('all exist today: %s', async (release) => {
     const lines = readFileSync(new URL(`${release}/surface.txt`, FIXTURES), 'utf8')
       .trimEnd()
       .split('\n');
