@@ -3,14 +3,26 @@
  * and the pages, in folders named as those of the sources, so that files find each other as there. npm runs it as `prepare`: before packing, and when it installs from a git address.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { builtinModules } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { FIXTURES } from '../devnet/programs.ts';
+import { hashInputs, hasStamp, writeStamp } from './stamp.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const LIB = join(ROOT, 'lib');
+/** The build writes here and renames the folder when it is complete, so `lib/` is never half built. */
+const STAGED = `${LIB}.new-${process.pid}`;
 /** Has machine code for each platform: npm installs it beside the package. */
 const NATIVE = 'sodium-native';
 /** What is only there for the build, and the tests of it. */
@@ -63,7 +75,7 @@ async function bundle(
   });
   const { output } = await build.generate({ format: 'esm', codeSplitting });
   await build.close();
-  const folder = join(LIB, dirname(entry));
+  const folder = join(STAGED, dirname(entry));
   mkdirSync(folder, { recursive: true });
   const all = output.filter((one) => one.type === 'chunk');
   // Of one file, parts that load each other later and that nothing here asks for are given as well.
@@ -88,16 +100,14 @@ function writeLicences(modules: Iterable<string>): void {
     const bodies = files.map((file) => readFileSync(join(folder, file), 'utf8').trim());
     return `${name} ${version} (${license})\n\n${bodies.join('\n\n')}`;
   });
-  writeFileSync(join(LIB, 'THIRD-PARTY-LICENCES.txt'), `${texts.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`);
+  writeFileSync(join(STAGED, 'THIRD-PARTY-LICENCES.txt'), `${texts.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`);
 }
 
 /** Declarations find each other by the `#room` names of the sources, for which the package has a map of its own. */
 function writeDeclarations(): void {
   const compiler = join(ROOT, 'node_modules/.bin/tsc');
-  const { status } = spawnSync(compiler, ['-p', join(ROOT, 'scripts/package')], {
-    stdio: 'inherit',
-    cwd: ROOT,
-  });
+  const args = ['-p', join(ROOT, 'scripts/package'), '--outDir', join(STAGED, 'types')];
+  const { status } = spawnSync(compiler, args, { stdio: 'inherit', cwd: ROOT });
   if (status !== 0) throw new Error('the declarations of the SDK could not be made');
   const { version, imports } = manifestOf(join(ROOT, 'package.json')) as Manifest;
   const declared = Object.entries(imports).map(([name, path]) => [
@@ -105,7 +115,7 @@ function writeDeclarations(): void {
     path.replace(/^\.(.*)\.ts$/, './types$1.d.ts'),
   ]);
   const manifest = { version, type: 'module', imports: Object.fromEntries(declared) as unknown };
-  writeFileSync(join(LIB, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
+  writeFileSync(join(STAGED, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
 }
 
 /** What `phr.cjs` prints without loading the program: to load it takes five times as long as all the rest. */
@@ -135,14 +145,10 @@ async function writeHelp(): Promise<void> {
     }
     help[columns] = texts;
   }
-  writeFileSync(join(LIB, 'node/help.json'), JSON.stringify(help));
+  writeFileSync(join(STAGED, 'node/help.json'), JSON.stringify(help));
 }
 
-if (existsSync(join(ROOT, 'node_modules/rolldown'))) {
-  const { ensureBuilt } = await import('#dashboard/build');
-  await ensureBuilt();
-  rmSync(LIB, { recursive: true, force: true });
-  mkdirSync(LIB);
+async function writePackage(): Promise<void> {
   const modules = await Promise.all([
     bundle('node/main.ts', 'node', IN_PARTS),
     bundle('node/sdk.ts', 'browser'),
@@ -155,10 +161,40 @@ if (existsSync(join(ROOT, 'node_modules/rolldown'))) {
   writeDeclarations();
   await writeHelp();
   const pages = join(ROOT, 'dashboard/dist');
-  cpSync(pages, join(LIB, 'dashboard/dist'), { recursive: true, filter: (file) => !NOT_SERVED.test(file) });
+  cpSync(pages, join(STAGED, 'dashboard/dist'), {
+    recursive: true,
+    filter: (file) => !NOT_SERVED.test(file),
+  });
   for (const name of readdirSync(FIXTURES).filter((file) => file !== 'hl7'))
-    cpSync(join(FIXTURES, name), join(LIB, 'tests/fixtures/fhir', name));
-  cpSync(join(dirname(fileURLToPath(import.meta.url)), 'phr.cjs'), join(LIB, 'node/phr.cjs'));
+    cpSync(join(FIXTURES, name), join(STAGED, 'tests/fixtures/fhir', name));
+  cpSync(join(dirname(fileURLToPath(import.meta.url)), 'phr.cjs'), join(STAGED, 'node/phr.cjs'));
+}
+
+/** Builds `lib/` unless it is up to date. Programs may be running from an up-to-date `lib/`, so it is left untouched. */
+async function ensurePackageBuilt(): Promise<void> {
+  const { ensureBuilt } = await import('#dashboard/build');
+  await ensureBuilt();
+  const inputsHash = hashInputs(ROOT);
+  if (hasStamp(LIB, inputsHash)) return;
+  const replaced = `${LIB}.old-${process.pid}`;
+  const cleanUp = (): void => {
+    for (const folder of [STAGED, replaced]) rmSync(folder, { recursive: true, force: true });
+  };
+  cleanUp();
+  try {
+    await writePackage();
+    writeStamp(STAGED, inputsHash);
+    // A concurrent build of the same inputs may have finished first.
+    if (hasStamp(LIB, inputsHash)) return;
+    if (existsSync(LIB)) renameSync(LIB, replaced);
+    renameSync(STAGED, LIB);
+  } finally {
+    cleanUp();
+  }
+}
+
+if (existsSync(join(ROOT, 'node_modules/rolldown'))) {
+  await ensurePackageBuilt();
 } else {
   // `npm ci --omit=dev`: the sources run as they are.
   process.stdout.write('development packages are absent: no package was made\n');

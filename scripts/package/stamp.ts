@@ -1,0 +1,39 @@
+/** The build stamp: a hash of everything that `lib/` is built from, so that an unchanged checkout is not rebuilt. */
+import { createHash } from 'node:crypto';
+import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+
+/** `files` in package.json keeps this file out of the package. */
+const STAMP = 'inputs.sha256';
+const INPUTS = [
+  '{consensus,crypto,dashboard,node,storage}/**',
+  'scripts/{devnet,package}/**',
+  'tests/fixtures/fhir/*',
+  '{LICENSE,package.json,package-lock.json,tsconfig.json}',
+  // npm's record of what is installed, which can lag behind the lock file.
+  'node_modules/.package-lock.json',
+];
+/** The lock and temporary folders of the pages' build. Its result, `dashboard/dist`, is an input. */
+const EXCLUDED = ['dashboard/dist.*'];
+
+/** Returns the SHA-256, in hex, of the names and contents of all inputs under `root`. */
+export function hashInputs(root: string): string {
+  const files = globSync(INPUTS, { cwd: root, exclude: EXCLUDED, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => relative(root, join(entry.parentPath, entry.name)));
+  const hash = createHash('sha256');
+  for (const file of files.toSorted()) {
+    const content = readFileSync(join(root, file));
+    hash.update(`${file}\0${content.length}\0`).update(content);
+  }
+  return hash.digest('hex');
+}
+
+export function hasStamp(folder: string, inputsHash: string): boolean {
+  const file = join(folder, STAMP);
+  return existsSync(file) && readFileSync(file, 'utf8') === inputsHash;
+}
+
+export function writeStamp(folder: string, inputsHash: string): void {
+  writeFileSync(join(folder, STAMP), inputsHash);
+}
