@@ -20,7 +20,7 @@ export type Chunks = Record<string, Chunk>;
 const PACKAGES = '/node_modules/';
 
 function nameOf(root: string, id: string): string {
-  const at = id.lastIndexOf(PACKAGES);
+  const at = id.indexOf(PACKAGES);
   return at < 0 ? relative(root, id) : id.slice(at + 1);
 }
 
