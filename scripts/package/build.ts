@@ -14,10 +14,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { builtinModules } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { FIXTURES } from '../devnet/programs.ts';
 import { hashInputs, hasStamp, writeStamp } from './stamp.ts';
+import { listComponents, writeThirdPartyFiles } from './third-party.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const LIB = join(ROOT, 'lib');
@@ -27,8 +28,6 @@ const STAGED = `${LIB}.new-${process.pid}`;
 const NATIVE = 'sodium-native';
 /** What is only there for the build, and the tests of it. */
 const NOT_SERVED = /(?:chunks\.json|inputs\.sha256)$/;
-const PACKAGE_FOLDER = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+\//;
-const LICENCE_FILE = /^(?:licen[cs]e|copying|notice)/i;
 
 const builtins = new Set(builtinModules);
 /** The pages of the package are built. */
@@ -57,7 +56,7 @@ const IN_PARTS = { groups: [{ name: 'program', tags: ['$initial' as const] }] };
 
 /**
  * One file, or one and its parts: those of an entry that waits for something at its top would wait for it, and it for them.
- * Gives the modules that went into it.
+ * Returns the modules that went into it, relative to the checkout.
  */
 async function bundle(
   entry: string,
@@ -88,19 +87,18 @@ async function bundle(
     )
   )
     throw new Error(`${entry} is more than one file`);
-  return files.flatMap(({ modules }) => Object.keys(modules));
+  return files.flatMap(({ modules }) =>
+    Object.keys(modules).map((id) => relative(ROOT, id).replaceAll(sep, '/')),
+  );
 }
 
-/** The licences of everything that went into the bundles, as they ask for. */
-function writeLicences(modules: Iterable<string>): void {
-  const folders = new Set([...modules].flatMap((id) => PACKAGE_FOLDER.exec(id)?.[0] ?? []));
-  const texts = [...folders].toSorted().map((folder) => {
-    const { name, version, license } = manifestOf(join(folder, 'package.json')) as Record<string, string>;
-    const files = readdirSync(folder).filter((file) => LICENCE_FILE.test(file));
-    const bodies = files.map((file) => readFileSync(join(folder, file), 'utf8').trim());
-    return `${name} ${version} (${license})\n\n${bodies.join('\n\n')}`;
-  });
-  writeFileSync(join(STAGED, 'THIRD-PARTY-LICENCES.txt'), `${texts.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`);
+/** The modules in the pages' scripts and styles, relative to the checkout. */
+function pageModules(): string[] {
+  const chunks = manifestOf(join(ROOT, 'dashboard/dist/chunks.json')) as Record<
+    string,
+    { modules: string[] }
+  >;
+  return Object.values(chunks).flatMap(({ modules }) => modules);
 }
 
 /** Declarations find each other by the `#room` names of the sources, for which the package has a map of its own. */
@@ -157,7 +155,7 @@ async function writePackage(): Promise<void> {
     bundle('scripts/devnet/actor/main.ts', 'node'),
     bundle('scripts/devnet/demo/verify-audit.ts', 'node'),
   ]);
-  writeLicences(modules.flat());
+  writeThirdPartyFiles(ROOT, STAGED, listComponents(ROOT, [...modules.flat(), ...pageModules()]));
   writeDeclarations();
   await writeHelp();
   const pages = join(ROOT, 'dashboard/dist');
