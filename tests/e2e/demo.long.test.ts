@@ -11,7 +11,7 @@ import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { readState } from '../../scripts/devnet/state-file.ts';
 import { bringUp } from '../../scripts/devnet/up.ts';
 
-/** The mission on four real node processes: the same steps as `npm run demo`, one test each. */
+/** The steps of `npm run demo` from the sources, one test each. package.test.ts runs them from the installed package. */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-demo-'));
 const dataDir = join(scratch, 'data');
 const signal = new AbortController().signal;
@@ -36,10 +36,6 @@ afterAll(async () => {
 });
 
 describe('the mission on four node processes', () => {
-  it('has ten steps, in order', () => {
-    expect(STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
-  });
-
   it.each(STEPS.map((step) => [step.number, step.title, step] as const))(
     '%i. %s',
     async (_number, _title, step) => {

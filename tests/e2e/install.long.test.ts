@@ -1,0 +1,68 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { expectDemoPassed, installCommands, ROOT, UserShell } from './installed-package.ts';
+
+/** The documented install commands, run as written except for the git address. */
+const repository = new UserShell('current');
+const address = `git+file://${repository.folder}`;
+const commandsOf = (document: string) =>
+  installCommands(document).map((line) => line.replace('<git address>', address));
+
+// A new repository, so that uncommitted changes are tested too.
+beforeAll(async () => {
+  const copy = `tar -c --null --ignore-failed-read -T - | tar -x -C '${repository.folder}'`;
+  await repository.run(`git ls-files -z --cached --others --exclude-standard | ${copy}`, ROOT);
+  await repository.run('git init -q && git add -A');
+  await repository.run('git -c user.name=test -c user.email=test@example.org commit -qm snapshot');
+});
+afterAll(() => repository.remove());
+
+function openShell(node: 'system' | 'current') {
+  const shell = new UserShell(node);
+  onTestFinished(() => shell.remove());
+  return shell;
+}
+
+describe.each(['system', 'current'] as const)('on the %s Node', (node) => {
+  it('the README leads from a git address to a phr that runs the demo', async () => {
+    const shell = openShell(node);
+    let output = '';
+    for (const command of commandsOf('README.md')) output = await shell.run(command);
+    expect(await shell.run('command -v phr')).toBe(`${shell.prefix}/bin/phr\n`);
+    expectDemoPassed(output);
+  });
+
+  it('the README leads from a packed file to a phr that runs the demo', async () => {
+    const shell = openShell(node);
+    await shell.packCheckout();
+    expectDemoPassed(await shell.run(commandsOf('README.md').slice(1).join(' && ')));
+  });
+
+  it('a global install from a git address fails with advice that then works', async () => {
+    const shell = openShell(node);
+    const failed = shell.run(`npm install -g --allow-git=root ${address}`);
+    const [pack = '', install = ''] = installCommands('README.md');
+    await expect(failed).rejects.toThrow(pack);
+    await expect(failed).rejects.toThrow(install);
+    expect(existsSync(join(shell.prefix, 'bin/phr'))).toBe(false);
+    await shell.packCheckout();
+    await shell.run(install);
+    expect(await shell.run('phr --help')).toContain('devnet');
+  });
+});
+
+it('INSTALL.md installs with the commands of the README', () => {
+  expect(commandsOf('docs/INSTALL.md').slice(0, 2)).toEqual(commandsOf('README.md').slice(0, 2));
+});
+
+it('SDK.md leads from a git address to a project that imports the SDK', async () => {
+  const shell = openShell('system');
+  writeFileSync(join(shell.folder, 'package.json'), '{ "name": "app", "private": true, "type": "module" }\n');
+  for (const command of commandsOf('docs/SDK.md')) await shell.run(command);
+  writeFileSync(
+    join(shell.folder, 'app.js'),
+    'import { connect } from "phr-mesh"; console.log(typeof connect);',
+  );
+  expect(await shell.run('node app.js')).toBe('function\n');
+});
