@@ -10,18 +10,33 @@ import { ClientError } from './wire/client-error.ts';
 import { Connection } from './wire/connection.ts';
 import type { ConnectionInit } from './wire/connection.ts';
 import type { CallOptions } from './wire/deadline.ts';
-import { clientParts } from './parts.ts';
-import type { ClientParts } from './parts.ts';
 import { Profiles } from './account/profile.ts';
 import type { ProvenValues } from './proven/proven-state.ts';
 import type { Submitted } from './wire/submission.ts';
 import type { Vault } from './account/vault.ts';
+import { Advice } from './sharing/advice.ts';
+import { Audit } from './audit/audit.ts';
+import { Care } from './sharing/care.ts';
+import { Chain } from './proven/chain.ts';
+import { Consortium } from './institutions/consortium.ts';
+import { Emergencies } from './emergency/emergency.ts';
+import { Erasure } from './records/erasure.ts';
+import { Files } from './records/files.ts';
+import { Guardians } from './sharing/guardians.ts';
+import { Identities } from './account/identity.ts';
+import { MailNotices } from './account/mail.ts';
+import { People } from './account/people.ts';
+import { Records } from './records/records.ts';
+import { Recoveries } from './account/recovery.ts';
+import { Rotation } from './institutions/rotation.ts';
+import { Sharing } from './sharing/sharing.ts';
+import { Keyrings } from './keyring/keyring.ts';
 
 /**
  * A person's (or device's) client: keys stay here, everything that matters in an answer is verified against the
  * genesis file, and a node that shows an older state than was seen before is refused.
  */
-export interface PhrClient extends ClientParts {
+export interface PhrClient {
   readonly backend: Backend;
   readonly genesis: Genesis;
   readonly chainId: Uint8Array;
@@ -50,12 +65,36 @@ export interface PhrClient extends ClientParts {
   receipts(args: { patient: Uint8Array; headers: readonly CID[] }, options?: CallOptions): Promise<Receipt[]>;
   readonly account: Account;
   readonly profiles: Profiles;
+  /** Messages between the issuer of a grant and its delegate. */
+  readonly advice: Methods<Advice>;
+  readonly audit: Methods<Audit>;
+  readonly care: Methods<Care>;
+  /** Certified blocks, one by one. */
+  readonly chain: Methods<Chain>;
+  readonly consortium: Methods<Consortium>;
+  readonly emergencies: Methods<Emergencies>;
+  readonly erasure: Methods<Erasure>;
+  readonly files: Methods<Files>;
+  readonly guardians: Methods<Guardians>;
+  readonly identities: Methods<Identities>;
+  readonly mail: Methods<MailNotices>;
+  readonly people: Methods<People>;
+  readonly records: Methods<Records>;
+  readonly recoveries: Methods<Recoveries>;
+  readonly rotation: Methods<Rotation>;
+  readonly sharing: Methods<Sharing>;
 }
+
+/** The public methods of a class, without its private fields, so that a program can substitute its own object. */
+type Methods<T> = Pick<T, keyof T>;
 
 /** A client of one node. @throws LedgerError `genesis-malformed`, CryptoError `encoding` for a bad node id. */
 export function createClient(init: ConnectionInit): PhrClient {
   const connection = new Connection(init);
   const { api, state, session, submission, blocks } = connection;
+  const keyrings = new Keyrings(connection);
+  const records = new Records(connection, keyrings);
+  const sharing = new Sharing(connection, keyrings);
   return {
     backend: connection.backend,
     genesis: connection.genesis,
@@ -96,6 +135,37 @@ export function createClient(init: ConnectionInit): PhrClient {
     receipts: (args, options) => blocks.receipts(args, options),
     account: new Account(connection),
     profiles: new Profiles(connection),
-    ...clientParts(connection),
+    advice: bindMethods(new Advice(connection)),
+    audit: bindMethods(new Audit(connection)),
+    care: bindMethods(new Care(connection, keyrings)),
+    chain: bindMethods(new Chain(connection)),
+    consortium: bindMethods(new Consortium(connection)),
+    emergencies: bindMethods(new Emergencies(connection, keyrings, records)),
+    erasure: bindMethods(new Erasure(connection)),
+    files: bindMethods(new Files(connection, { keyrings, records, sharing })),
+    guardians: bindMethods(new Guardians(connection, keyrings)),
+    identities: bindMethods(new Identities(connection)),
+    mail: bindMethods(new MailNotices(connection)),
+    people: bindMethods(new People(connection)),
+    records: bindMethods(records),
+    recoveries: bindMethods(new Recoveries(connection, keyrings)),
+    rotation: bindMethods(new Rotation(connection)),
+    sharing: bindMethods(sharing),
   };
+}
+
+/** Binds own and inherited methods, so that programs can detach them: `const { upload } = client.records`. */
+function bindMethods<T extends object>(part: T): Methods<T> {
+  const methods: Record<string, unknown> = {};
+  for (
+    let from: object | null = part;
+    from !== null && from !== Object.prototype;
+    from = Reflect.getPrototypeOf(from)
+  ) {
+    for (const name of Object.getOwnPropertyNames(from)) {
+      const method: unknown = Reflect.get(part, name);
+      if (name !== 'constructor' && typeof method === 'function') methods[name] = method.bind(part);
+    }
+  }
+  return methods as Methods<T>;
 }

@@ -3,6 +3,7 @@ import type { AccountSecrets } from '#crypto';
 import type { WrapKind } from '../wire/api-accounts.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
+import { hardened } from './hardening.ts';
 
 export interface Way {
   readonly kind: WrapKind;
@@ -44,7 +45,6 @@ async function doorsTo(
   secrets: AccountSecrets,
   options: CallOptions,
 ): Promise<{ lookup: Uint8Array; box: Uint8Array }[]> {
-  const { hardened } = await import('./hardening.ts');
   const { api, backend } = connection;
   const way = { api, backend, connect: () => connection };
   const { doors } = await hardened(way, secrets, { isNew: true }, options);

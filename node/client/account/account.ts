@@ -32,10 +32,13 @@ import {
 import type { SessionLine } from '../wire/api.ts';
 import type { WrapKind } from '../wire/api-accounts.ts';
 import { ClientError } from '../wire/client-error.ts';
-import type { Connection } from '../wire/connection.ts';
+import { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { NodeApi } from '../wire/node-api.ts';
 import { keysUnderId } from './former-keys.ts';
+import { keysOfRecovered } from './recovered-account.ts';
+import { hardened } from './hardening.ts';
+import { addWay } from './account-way.ts';
 
 export const ACCOUNT_NAME_LENGTH_MAX = 64;
 
@@ -111,7 +114,6 @@ export async function unlockAccount(
   } catch (error) {
     const isAbsent = error instanceof CryptoError && error.code === 'open-failed';
     if (unlock.kind !== 'recovery-code' || !isAbsent) throw error;
-    const { keysOfRecovered } = await import('./recovered-account.ts');
     return await keysOfRecovered(
       api,
       derivePersonKeys(node.backend, rootFromRecoveryCode(unlock.code)),
@@ -151,7 +153,6 @@ async function openHardened(
   secrets: AccountSecrets,
   options: CallOptions,
 ): Promise<Opened> {
-  const { hardened } = await import('./hardening.ts');
   const way = { api, backend: node.backend, connect: () => connectionTo(node, api, options) };
   const { doors, hasFormer } = await hardened(way, secrets, { isNew: false }, options);
   for (const door of doors) {
@@ -174,7 +175,6 @@ async function connectionTo(node: AccountNode, api: NodeApi, options: CallOption
     const request = { method: 'GET', path: '/genesis' } as const;
     genesis = fromBase64Url((await api.json(request, genesisSchema, options, 'no-session')).genesis);
   }
-  const { Connection } = await import('../wire/connection.ts');
   const fetched = node.fetch === undefined ? {} : { fetch: node.fetch };
   const connection = new Connection({ baseUrl, backend, genesis, nodeId: toHex(nodeId), ...fetched });
   if (!equalBytes(connection.chainId, chainId)) throw new ClientError('proof-invalid', { what: 'genesis' });
@@ -310,8 +310,6 @@ export class Account {
     label: string,
     options: CallOptions,
   ): Promise<{ lookup: string }> {
-    // Fetched by who adds a way in: a sign-in has no use for it.
-    const { addWay } = await import('./account-way.ts');
     return await addWay(this.#connection, { kind, secrets, label, labelKey: this.#labelKey }, options);
   }
 

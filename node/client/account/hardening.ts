@@ -9,6 +9,7 @@ import {
   verifyTagged,
 } from '#crypto';
 import type { AccountSecrets, Backend } from '#crypto';
+import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import { hardeningSchema } from '../wire/api-accounts.ts';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
@@ -40,7 +41,6 @@ export async function hardened(
   { isNew }: { readonly isNew: boolean },
   options: CallOptions,
 ): Promise<Hardened> {
-  const { blindSecrets, hardenedSecrets } = await import('#crypto/hardening');
   const item = blindSecrets(backend, secrets);
   const json = { blinded: toHex(item.blinded), isNew };
   const request = { method: 'POST', path: '/unlock/evaluations', json } as const;

@@ -6,14 +6,15 @@ import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import { readEach, readList } from '../proven/counted-list.ts';
 import type { CallOptions } from '../wire/deadline.ts';
-import { findPerson } from './person.ts';
 import { profileBlock, profileLink } from './profile-block.ts';
 import type { Profile } from './profile.ts';
 import type { Act } from '../directory/acts.ts';
-import type { Directory, Listed } from '../directory/directory.ts';
+import { Directory } from '../directory/directory.ts';
+import type { Listed } from '../directory/directory.ts';
 import type { Newest, NewestOptions } from '../proven/newest.ts';
-import { fetchedOnce } from '../wire/lazy-part.ts';
 import type { Submitted } from '../wire/submission.ts';
+import { readRoster } from '../institutions/roster.ts';
+import { storeNote } from './sealed-note.ts';
 
 export interface RegisterInit {
   readonly role: PersonRole;
@@ -26,23 +27,21 @@ export interface RegisterInit {
 /** Registration, the decisions of the home institution's administrators, and moving to another one. */
 export class People {
   readonly #connection: Connection;
-  readonly #directory: () => Promise<Directory>;
+  readonly #directory: Directory;
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.#directory = fetchedOnce(
-      async () => new (await import('../directory/directory.ts')).Directory(connection),
-    );
+    this.#directory = new Directory(connection);
   }
 
   /** People who came to some institutions, newest first, see `Directory.people`. */
   async listed(...asked: Parameters<Directory['people']>): Promise<Newest<Listed>> {
-    return await (await this.#directory()).people(...asked);
+    return await this.#directory.people(...asked);
   }
 
   /** What somebody did about people, and what was decided about her, newest first. */
   async acts(person: Uint8Array, options: NewestOptions = {}): Promise<Newest<Act>> {
-    return await (await this.#directory()).acts(person, options);
+    return await this.#directory.acts(person, options);
   }
 
   /** Applies at the home institution, then signs in, and proves that the application is in the state. */
@@ -64,7 +63,6 @@ export class People {
     const { genesis } = this.#connection;
     const first = genesis.institutions.find(({ id }) => equalBytes(id, home));
     if (first !== undefined) return first.administrators;
-    const { readRoster } = await import('../institutions/roster.ts');
     const roster = await readRoster(this.#connection, options);
     const found = roster.find(({ id, isMember }) => isMember && equalBytes(id, home));
     if (found === undefined) throw new ClientError('input-invalid', { what: 'home' });
@@ -78,7 +76,8 @@ export class People {
 
   /** A person or device by id; undefined when there is none (proven). */
   async find(id: Uint8Array, options: CallOptions = {}): Promise<Person | undefined> {
-    return await findPerson(this.#connection, id, options);
+    const proven = await this.#connection.state.read([stateKeys.person(id)], options);
+    return readPerson(proven.get, id);
   }
 
   /** Applications that wait at an institution. */
@@ -178,7 +177,6 @@ export class People {
     if (reason !== undefined) {
       const recipient = await this.find(person, options);
       if (!recipient) throw new ClientError('not-found', { what: 'person' });
-      const { storeNote } = await import('./sealed-note.ts');
       link = await storeNote(this.#connection, reason, recipient, options);
     }
     return await this.#connection.submission.submit(kind, { person, reason: link }, options);

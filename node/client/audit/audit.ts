@@ -1,16 +1,18 @@
 import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
-import type { AuditLine, TransactionKind } from '#consensus/ledger';
+import type { AuditLine, Get, TransactionKind } from '#consensus/ledger';
+import { concatBytes, toHex } from '#crypto';
 import { readEach } from '../proven/counted-list.ts';
 import type { Newest } from '../proven/newest.ts';
 import { refusalsSchema } from '../wire/api.ts';
 import type { NodeRefusal } from '../wire/api.ts';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
+import { checkAborted } from '../wire/deadline.ts';
 import type { CallOptions } from '../wire/deadline.ts';
-import type { AuditBegun } from './audit-file.ts';
-
-/** Fetched by who wants all of a list: the patient's first page has no use for it. */
-const whole = () => import('./audit-whole.ts');
+import { encodeAuditOpening, encodeSegment } from './audit-file.ts';
+import type { AuditBegun, AuditSegment } from './audit-file.ts';
+import { collectGrants } from './audit-grants.ts';
+import { SEGMENT_LINES, segmentKeys } from './audit-segment.ts';
 
 export type PlacedLine = AuditLine & { readonly position: number };
 
@@ -41,7 +43,7 @@ export class Audit {
   async whoHasSeen(patient: Uint8Array, options: CallOptions = {}): Promise<AuditList> {
     const lines: PlacedLine[] = [];
     let height = 0;
-    for await (const stretch of (await whole()).stretchesOf(this.#connection, patient, options)) {
+    for await (const stretch of stretchesOf(this.#connection, patient, options)) {
       lines.push(...stretch.lines);
       ({ height } = stretch);
     }
@@ -50,8 +52,7 @@ export class Audit {
 
   /** The same one after the other, for a list that is too long to be held. */
   async *eachLine(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<PlacedLine> {
-    for await (const { lines } of (await whole()).stretchesOf(this.#connection, patient, options))
-      yield* lines;
+    for await (const { lines } of stretchesOf(this.#connection, patient, options)) yield* lines;
   }
 
   /** The newest `limit` lines, or those before a position: as quick in a long list as in a short one. `height` as in `AuditList`. */
@@ -91,7 +92,16 @@ export class Audit {
 
   /** The same list as a file that proves itself, see `verifyAudit`. */
   async export(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
-    return await (await whole()).wholeAudit(() => this.exportPieces(patient, options));
+    const pieces: Uint8Array[] = [];
+    try {
+      for await (const piece of this.exportPieces(patient, options)) pieces.push(piece);
+    } catch (error) {
+      // The members changed during the export, so it starts again.
+      if (error instanceof ClientError && error.code === 'contended')
+        return await this.export(patient, options);
+      throw error;
+    }
+    return concatBytes(...pieces);
   }
 
   /**
@@ -100,8 +110,55 @@ export class Audit {
    */
   async *exportPieces(
     patient: Uint8Array,
-    options: CallOptions & { readonly begun?: AuditBegun | undefined } = {},
+    init: CallOptions & { readonly begun?: AuditBegun | undefined } = {},
   ): AsyncGenerator<Uint8Array> {
-    yield* (await whole()).auditPieces(this.#connection, patient, options);
+    const { begun, ...options } = init;
+    const { chainId, state } = this.#connection;
+    let named = begun?.changes;
+    for await (const { segment, total } of stretchesOf(this.#connection, patient, options, begun)) {
+      if (segment.first === 0) {
+        const grants = await collectGrants(this.#connection, patient, options);
+        const segments = 1 + Math.ceil((total - segment.count) / SEGMENT_LINES);
+        named = state.changes.length;
+        yield encodeAuditOpening({ chainId, patient, grants, changes: state.changes, segments });
+      } else if (state.changes.length !== named) throw new ClientError('contended', { what: 'members' });
+      yield encodeSegment(segment);
+    }
   }
+}
+
+/**
+ * The count is read first, and with it as many lines as there were then: lines never change, so those that are
+ * read under a later head are the same, and what was added meanwhile is not part of this list.
+ */
+async function* stretchesOf(
+  { state }: Connection,
+  patient: Uint8Array,
+  options: CallOptions,
+  begun?: Pick<AuditBegun, 'lines' | 'total'>,
+): AsyncGenerator<{ lines: PlacedLine[]; segment: AuditSegment; total: number; height: number }> {
+  const counted = await state.read([stateKeys.auditCount(patient)], options);
+  let total = begun?.total ?? readAuditCount(counted.get, patient);
+  let [first, height] = [begun?.lines ?? 0, 0];
+  if (begun !== undefined && first === total) return;
+  do {
+    checkAborted(options);
+    const count = Math.min(SEGMENT_LINES, total - first);
+    const answer = await state.readWithEvidence(segmentKeys(patient, first, count), options);
+    const get: Get = (key) => answer.values.get(toHex(key));
+    if (first === 0) {
+      total = readAuditCount(get, patient);
+      height = answer.header.height;
+      // The first line came between the two reads.
+      if (count === 0 && total > 0) continue;
+    }
+    const lines = Array.from({ length: count }, (_, i) => {
+      const line = readAudit(get, patient, first + i);
+      if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
+      return { ...line, position: first + i };
+    });
+    yield { lines, segment: { ...answer.evidence, first, count }, total, height };
+    first += count;
+    options.onProgress?.({ what: 'read', done: first, total });
+  } while (first < total);
 }

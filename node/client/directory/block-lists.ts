@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { Chain, decodeCertified } from '../proven/chain.ts';
+import { CertifiedBlocks, decodeCertified } from '../proven/certified-blocks.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { linesOf, NO_LINES, withLine } from './acts.ts';
@@ -17,7 +17,7 @@ interface Known {
  * on them. Read once; later calls read the blocks that came since.
  */
 export class BlockLists implements Lists {
-  readonly #chain: Chain;
+  readonly #chain: CertifiedBlocks;
   readonly #lists = new Map<string, Known>();
   readonly #remembered = new Map<string, Uint8Array>();
   #upTo = 0;
@@ -25,7 +25,7 @@ export class BlockLists implements Lists {
   #tail: Promise<unknown> = Promise.resolve();
 
   constructor(connection: Connection) {
-    this.#chain = new Chain(connection);
+    this.#chain = new CertifiedBlocks(connection);
   }
 
   async read(asked: readonly Asked[], lines: number, options: CallOptions): Promise<Stretch[]> {

@@ -7,13 +7,15 @@ import { ClientError, proofFault } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { DIRECTORY_LINES_MAX } from '../wire/directory-request.ts';
-import { fetchedOnce } from '../wire/lazy-part.ts';
 import { decodeAct, decodeBusyBlock, listKeys } from './acts.ts';
+import { eventStretch } from './event-stretch.ts';
 import type { EventRange, EventStretch } from './event-stretch.ts';
+import { eventsIn } from './events.ts';
 import type { LedgerLine } from './events.ts';
 import type { Act, ListEnd, Topic } from './acts.ts';
 import { NodeLists } from './stretches.ts';
 import type { Lists, Stretch } from './stretches.ts';
+import { BlockLists } from './block-lists.ts';
 
 /** Somebody whom the ledger knows, with the act that put her into the list. */
 export interface Listed {
@@ -29,12 +31,12 @@ export interface Listed {
 export class Directory {
   readonly #connection: Connection;
   readonly #ofNode: Lists;
-  readonly #ofBlocks: () => Promise<Lists>;
+  readonly #ofBlocks: Lists;
 
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#ofNode = new NodeLists(connection);
-    this.#ofBlocks = fetchedOnce(async () => new (await import('./block-lists.ts')).BlockLists(connection));
+    this.#ofBlocks = new BlockLists(connection);
   }
 
   /**
@@ -74,7 +76,6 @@ export class Directory {
    */
   async events(options: NewestOptions = {}): Promise<Newest<LedgerLine>> {
     const { entries } = await this.#newest([listKeys.blocks], decodeBusyBlock, options);
-    const { eventsIn } = await import('./events.ts');
     return await eventsIn(this.#connection, entries, options);
   }
 
@@ -82,7 +83,6 @@ export class Directory {
   async eventsIn(range: EventRange, options: CallOptions = {}): Promise<EventStretch> {
     const limit = range.patient === undefined ? DIRECTORY_LINES_MAX : 1;
     const busy = await this.#newest([listKeys.blocks], decodeBusyBlock, { ...options, limit });
-    const { eventStretch } = await import('./event-stretch.ts');
     return await eventStretch(this.#connection, busy, range, options);
   }
 
@@ -95,7 +95,7 @@ export class Directory {
       return await newestOf(this.#ofNode, lists, decodeLine, options);
     } catch (error) {
       if (!isWithoutLists(error)) throw error;
-      return await newestOf(await this.#ofBlocks(), lists, decodeLine, options);
+      return await newestOf(this.#ofBlocks, lists, decodeLine, options);
     }
   }
 }

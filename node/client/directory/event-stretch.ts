@@ -1,7 +1,7 @@
 import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
 import type { AuditLine } from '#consensus/ledger';
-import { Chain } from '../proven/chain.ts';
-import type { CertifiedBlock } from '../proven/chain.ts';
+import { CertifiedBlocks } from '../proven/certified-blocks.ts';
+import type { CertifiedBlock } from '../proven/certified-blocks.ts';
 import type { Newest } from '../proven/newest.ts';
 import { mapConcurrently } from '../wire/concurrency.ts';
 import type { Connection } from '../wire/connection.ts';
@@ -52,7 +52,7 @@ export async function eventStretch(
   { before = Number.POSITIVE_INFINITY, fromMs = 0, toMs, patient }: EventRange,
   options: CallOptions,
 ): Promise<EventStretch> {
-  const chain = new Chain(connection);
+  const chain = new CertifiedBlocks(connection);
   const { height: newest = 0, through: total = 0 } = busy.entries[0] ?? {};
   let top = Math.min(before - 1, newest);
   if (toMs !== undefined)
@@ -79,7 +79,7 @@ function wayOf({ entries, older }: Newest<{ readonly height: number }>, top: num
 }
 
 async function* blocksOn(
-  chain: Chain,
+  chain: CertifiedBlocks,
   { heights, rest }: Way,
   options: CallOptions,
 ): AsyncGenerator<CertifiedBlock> {

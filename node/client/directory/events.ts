@@ -1,8 +1,8 @@
 import type { Header } from '#consensus';
 import { readEmergency, readGrant, readPerson, readRequest, stateKeys } from '#consensus/ledger';
 import type { Get } from '#consensus/ledger';
-import { Chain, decodeCertified } from '../proven/chain.ts';
-import type { CertifiedBlock } from '../proven/chain.ts';
+import { CertifiedBlocks, decodeCertified } from '../proven/certified-blocks.ts';
+import type { CertifiedBlock } from '../proven/certified-blocks.ts';
 import { saidBy } from '../proven/chain-replay.ts';
 import type { ReplayedEvent } from '../proven/chain-replay.ts';
 import type { Newest, NewestOptions } from '../proven/newest.ts';
@@ -25,7 +25,7 @@ export async function eventsIn(
   const total = blocks[0]?.through ?? 0;
   // A block before those that have enough is not asked for.
   const wanted = blocks.filter(({ through }) => total - through < limit);
-  const chain = new Chain(connection);
+  const chain = new CertifiedBlocks(connection);
   const found = await mapConcurrently(wanted, async ({ height }) => await chain.block(height, options));
   const entries = await linesIn(connection, found, Math.min(limit, total), options);
   return { entries, older: total - entries.length };

@@ -1,6 +1,7 @@
 import { capsuleIn, DOMAIN, equalBytes, hash, toHex, unsealBox } from '#crypto';
 import type { SealKeyPair } from '#crypto';
 import type { KeyringEntry } from '#consensus/ledger';
+import { openedCapsule } from '#crypto/words';
 import { demand } from '../proven/demand.ts';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
@@ -81,10 +82,8 @@ async function opened(
   const box = await blocks.get(entry.box, options);
   const context = entryContext(chainId, patient, keys.id);
   try {
-    // One's own is opened alone, and does not wait for more code.
-    const shared = isOfOthers
-      ? await (await import('#crypto/words')).openedCapsule(capsuleIn(box), recipient)
-      : undefined;
+    // The platform's curves pay off for a doctor, who opens the keyrings of many patients.
+    const shared = isOfOthers ? await openedCapsule(capsuleIn(box), recipient) : undefined;
     const sealed = { senderId: entry.by, recipient, context, box, shared };
     const { plaintext, signature, message } = unsealBox(sealed);
     await signatures.expect(signKeys.map((publicKey) => ({ signature, message, publicKey })));

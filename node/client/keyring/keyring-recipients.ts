@@ -14,6 +14,7 @@ import type { DecodedTransaction, KeyringEntry, Person } from '#consensus/ledger
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { inChargeKeys, inChargeOf } from './in-charge.ts';
+import { gatherCommitted } from '../proven/committed.ts';
 
 /** Devices of one patient, revoked ones included, that are looked at. */
 const DEVICES_MAX = 256;
@@ -78,7 +79,6 @@ export async function firstBoxOf(
   const { get } = await state.read([stateKeys.kitSince(patient, kitSerial)], options);
   const height = readKitSince(get, patient, kitSerial);
   if (height === undefined) return undefined;
-  const { gatherCommitted } = await import('../proven/committed.ts');
   const began = ({ transaction: { kind, body } }: DecodedTransaction): boolean =>
     kind === 'keyring.update' && equalBytes(body.patient, patient) && body.kitSerial === kitSerial;
   const { transaction } = await gatherCommitted(connection, height, began, options);

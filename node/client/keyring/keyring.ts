@@ -18,9 +18,9 @@ import type { DevicePlan, KeyringContents, Seed } from './keyring-contents.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Submitted } from '../wire/submission.ts';
 import type { VaultKeyring } from '../account/vault.ts';
-
-/** Fetched by who seals keys: most only read. */
-const sealing = () => import('./keyring-sealing.ts');
+import { hasEndedAccess } from './ended-access.ts';
+import { firstBoxOf } from './keyring-recipients.ts';
+import { sealContents } from './keyring-sealing.ts';
 
 /** How often keys are sealed again that somebody else was faster to change. */
 const ATTEMPTS_MAX = 5;
@@ -238,7 +238,6 @@ export class Keyrings {
 
   async #loadToSeal(patient: Uint8Array, options: CallOptions): Promise<VaultKeyring> {
     const mine = await this.load(patient, options);
-    const { hasEndedAccess } = await import('./ended-access.ts');
     for (let attempt = 1; mine.seeds.length > 0; attempt += 1) {
       const isPlanted = this.#planted.has(toHex(patient));
       if (!isPlanted && !(await hasEndedAccess(this.#connection, patient, options))) break;
@@ -282,7 +281,6 @@ export class Keyrings {
     }));
     try {
       const submitted = await this.#seal({ ...mine, seeds: [...mine.seeds, ...seeds] }, true, options);
-      const { firstBoxOf } = await import('./keyring-recipients.ts');
       const first = await firstBoxOf(this.#connection, mine.patient, this.#serialOf(mine.patient), options);
       if (first !== undefined && !mine.boxes.includes(first.box.toString()))
         return await this.#follow(mine, first, options);
@@ -341,7 +339,6 @@ export class Keyrings {
     const { patient } = contents;
     const kitSerial = this.#serialOf(patient) + (isRenewed ? 1 : 0);
     const derive = (seed: Seed, period: string): Compartment => this.#derive(seed, period);
-    const { sealContents } = await sealing();
     const { submitted, own } = await sealContents(this.#connection, { contents, kitSerial, derive }, options);
     const mine = this.remembered(patient);
     if (own) mine.boxes = [...mine.boxes.slice(1 - KEYRING_PLACES.length), own.toString()];

@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
 import { applyTransactions, genesisState, validatorsAt } from '#consensus/ledger';
 import type { Bodies, LedgerEvent, LedgerState, Transaction, TransactionKind } from '#consensus/ledger';
-import { decodeCertified } from './chain.ts';
-import type { CertifiedBlock } from './chain.ts';
+import { decodeCertified } from './certified-blocks.ts';
+import type { CertifiedBlock } from './certified-blocks.ts';
 import { ClientError } from '../wire/client-error.ts';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../wire/deadline.ts';

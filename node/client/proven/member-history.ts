@@ -64,7 +64,7 @@ export class MemberHistory {
    */
   async verifiedHead(header: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<Header> {
     if (this.#isBehindVault()) await this.#follow(options);
-    if (this.#init.signatures.isLoaded) await this.expect([{ header, certificate }]);
+    await this.expect([{ header, certificate }]);
     try {
       return this.#accept(this.#history.verifyHead(header, certificate));
     } catch (cause) {

@@ -2,7 +2,7 @@ import { equalBytes, fromBase64Url, fromHex, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import { decodeHeader, hashHeader } from '#consensus';
 import type { Header, ValidatorSet } from '#consensus';
-import { LedgerError, stateKeys, verifyProof } from '#consensus/ledger';
+import { genesisState, LedgerError, stateKeys, verifyProof } from '#consensus/ledger';
 import type { Genesis, Get, SetChange } from '#consensus/ledger';
 import { provenStateSchema, STATE_KEYS_MAX } from '../wire/api.ts';
 import { ClientError } from '../wire/client-error.ts';
@@ -11,6 +11,7 @@ import { GatheredReads } from './gathered-reads.ts';
 import type { EvidenceShelf } from './evidence-shelf.ts';
 import type { MemberHistory } from './member-history.ts';
 import type { NodeApi } from '../wire/node-api.ts';
+import { encodeTwoCertificates, unnamedSigners, verifyTwoCertificates } from '../audit/receipt-evidence.ts';
 import type { ForkHeads, HeadBytes } from '../audit/receipt-evidence.ts';
 
 /** Heights whose certified head is remembered, to notice two certificates for one height. */
@@ -114,7 +115,6 @@ export class ProvenState {
 
   /** Takes in a node's proof that two blocks of one height are certified. @throws ClientError `ledger-forked`, or `proof-invalid` when it is none */
   async acceptFork(file: Uint8Array, genesisBytes: Uint8Array): Promise<never> {
-    const { verifyTwoCertificates } = await import('../audit/receipt-evidence.ts');
     const { height } = verifyTwoCertificates(this.#backend, genesisBytes, file);
     if (this.#forkedAt === undefined) this.#evidence.keep(file);
     this.#forkedAt ??= height;
@@ -190,7 +190,6 @@ export class ProvenState {
 
   /** @throws ClientError `ledger-forked`; `proof-invalid` when these are not two certified heads of one height. */
   async #forked(known: HeadBytes, head: HeadBytes, options: CallOptions): Promise<never> {
-    const { encodeTwoCertificates } = await import('../audit/receipt-evidence.ts');
     const { height } = decodeHeader(head.header);
     const context = { changes: this.changes };
     const file = encodeTwoCertificates(this.#backend, this.#genesis, [known, head], context);
@@ -203,7 +202,6 @@ export class ProvenState {
 
   /** The evidence file with the names of who signed both and joined later, if there are any and the node proves them. */
   async #namedFile(heads: ForkHeads, options: CallOptions): Promise<Uint8Array | undefined> {
-    const { encodeTwoCertificates, unnamedSigners } = await import('../audit/receipt-evidence.ts');
     const [backend, genesis, changes] = [this.#backend, this.#genesis, this.changes];
     const joined = unnamedSigners(backend, genesis, heads, changes);
     if (joined.length === 0) return undefined;
@@ -302,8 +300,9 @@ export class ProvenState {
         header = answer.header;
       } catch (error) {
         if (!this.#isBeforeFirstBlock(error)) throw error;
-        const { genesisValues } = await import('./genesis-values.ts');
-        for (const [key, value] of genesisValues(this.#genesis, part)) values.set(key, value);
+        // Before the first block, the state follows from the genesis alone.
+        const state = genesisState(this.#genesis);
+        for (const key of part) values.set(toHex(key), state.get(key));
         height = 0;
       }
     }

@@ -2,7 +2,6 @@ import { ClientError } from '../wire/client-error.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { fileInUrl } from './file-manifest.ts';
 import type { FilePlace, Files, StoredFile } from './files.ts';
-import type { LazyPart } from '../wire/lazy-part.ts';
 import type { OpenedRecord } from './opening.ts';
 
 type Naming = Pick<OpenedRecord, 'hit' | 'resource'>;
@@ -37,7 +36,7 @@ export interface AttachedFiles {
 
 /** Every file that the records of a patient name, once; nothing of their contents is in memory yet. @throws ClientError */
 export async function openAttached(
-  files: Pick<LazyPart<Files>, 'open'>,
+  files: Pick<Files, 'open'>,
   init: { readonly patient: Uint8Array; readonly records: readonly Naming[] },
   options: CallOptions = {},
 ): Promise<AttachedFiles> {

@@ -5,6 +5,7 @@ import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { decodeManifest, MANIFEST_TYPE, manifestKeyword, PART_TYPE, partKeyword } from './file-manifest.ts';
 import type { FileManifest } from './file-manifest.ts';
+import { FileUploading } from './file-upload.ts';
 import type { FileUpload, UploadedFile } from './file-upload.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { OpenedRecord } from './opening.ts';
@@ -62,8 +63,6 @@ export class Files {
    * @throws ClientError `file-changed`, `input-invalid`, `no-access` for who may not read what she writes
    */
   async upload(init: FileUpload, options: CallOptions = {}): Promise<UploadedFile> {
-    // Fetched by who writes, like sealing.
-    const { FileUploading } = await import('./file-upload.ts');
     for (let attempt = 1; ; attempt += 1) {
       try {
         return await new FileUploading(this.#parts, init, options).run();

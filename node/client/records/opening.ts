@@ -65,16 +65,14 @@ export async function verifiedHeaders(
     return false;
   });
   const { blocks } = connection;
-  await blocks.expect(present.map(({ header }) => header));
+  blocks.expect(present.map(({ header }) => header));
   const headers = await mapConcurrently(present, (hit) =>
     unlessErased(connection, hit, options, () =>
       verifiedHeader(connection, hit, { get: proven.get, key: keyOf(hit) }, options),
     ),
   );
   const found = headers.filter((one) => one !== undefined);
-  await blocks.expect(
-    found.flatMap(({ header }) => (header.bodyLength <= SHORT_BYTES ? header.bodyCid : [])),
-  );
+  blocks.expect(found.flatMap(({ header }) => (header.bodyLength <= SHORT_BYTES ? header.bodyCid : [])));
   return found;
 }
 

@@ -1,23 +1,29 @@
 import { equalBytes, toHex } from '#crypto';
+import { unanchored, uploadedOnce } from './anchored-content.ts';
 import type { UnanchoredInit } from './anchored-content.ts';
 import type { OpeningKey } from '#crypto';
 import type { RecordEntry, ReportAction } from '#consensus/ledger';
-import { readRecord, stateKeys } from '#consensus/ledger';
+import { KEYRING_PLACES, readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError, ledgerRefusalOf } from '../wire/client-error.ts';
 import { mapConcurrently } from '../wire/concurrency.ts';
 import type { Connection } from '../wire/connection.ts';
 import { checkAborted } from '../wire/deadline.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import type { AccessReports } from './access-reports.ts';
+import { AccessReports } from './access-reports.ts';
+import { findNamed } from './named-record.ts';
 import type { NamedRecord, RecordName } from './named-record.ts';
+import { openContent, unlessErased, verifiedHeaders } from './opening.ts';
 import type { AnchoredHeader, OpenedRecord } from './opening.ts';
 import { search } from '../search/search.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import { placesIn, seedsOf } from '../search/search-places.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
-import type { AnsweredUploader } from './unanswered.ts';
+import { AnsweredUploader } from './unanswered.ts';
 import type { UploadedRecord, UploadInit, UploadRecord } from './upload.ts';
+import { watchedSchema } from '../wire/api-records.ts';
+import { inChargeKeys } from '../keyring/in-charge.ts';
+import { laneKeysOf, writersIn } from '../search/record-log.ts';
 
 /** Which of one patient's records to search: what the patient or a custodian asks for. */
 export interface Selection {
@@ -27,19 +33,18 @@ export interface Selection {
   readonly months: readonly string[];
 }
 
-/** Fetched by who opens a record: a sign-in has no use for it. */
-const opening = () => import('./opening.ts');
-
 /** Records of the patients whose seeds this person holds: her own, or as their doctor in charge. */
 export class Records {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
-  #uploader: AnsweredUploader | undefined;
-  #reports: Promise<AccessReports> | undefined;
+  readonly #uploader: AnsweredUploader;
+  readonly #reports: AccessReports;
 
   constructor(connection: Connection, keyrings: Keyrings) {
     this.#connection = connection;
     this.#keyrings = keyrings;
+    this.#uploader = new AnsweredUploader(connection, keyrings);
+    this.#reports = new AccessReports(connection);
   }
 
   /**
@@ -55,9 +60,6 @@ export class Records {
       this.#keyrings.ensureSeeds(init.patient, [...new Set(names)]);
     }
     if (!mine.isPublished) await this.#keyrings.publish(init.patient, { renewed: false }, options);
-    // Sealing is fetched by who writes; most only read. One for good: it counts what was written in each lane.
-    const { AnsweredUploader } = await import('./unanswered.ts');
-    this.#uploader ??= new AnsweredUploader(this.#connection, this.#keyrings);
     return await this.#uploader.upload(init, options);
   }
 
@@ -105,7 +107,6 @@ export class Records {
     await this.#keyrings.load(patient, options);
     if (equalBytes(patient, this.#connection.keys.id))
       this.#keyrings.ensureSeeds(patient, [...new Set(records.map(({ category }) => category))]);
-    const { unanchored } = await import('./anchored-content.ts');
     const { opened, ...left } = await unanchored(this.#connection, this.#keyrings, init, options);
     await this.#reportOpened(opened, options);
     return left;
@@ -120,7 +121,6 @@ export class Records {
     init: UnanchoredInit,
     options: CallOptions = {},
   ): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
-    const { uploadedOnce } = await import('./anchored-content.ts');
     return await uploadedOnce(this, init, options);
   }
 
@@ -151,13 +151,26 @@ export class Records {
     return found;
   }
 
-  /** See `lookAhead`: before the same is asked of each of many patients. */
+  /** Prefetches, in a few requests, the state that reading these patients' records needs; see `CallOptions.known`. */
   async lookAhead(
     patients: readonly Uint8Array[],
     options: CallOptions & Required<Pick<CallOptions, 'known'>>,
   ): Promise<void> {
-    const { lookAhead } = await import('./look-ahead.ts');
-    await lookAhead(this.#connection, patients, options);
+    const { keys, state } = this.#connection;
+    const about = patients.flatMap((patient) => [
+      ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, keys.id, place)),
+      ...inChargeKeys(patient),
+      stateKeys.kits(patient),
+      stateKeys.person(patient),
+      stateKeys.keyHistory(patient),
+      stateKeys.writers(patient),
+      stateKeys.auditCount(patient),
+    ]);
+    const { get } = await state.read(about, options);
+    const lanes = patients.flatMap((patient) =>
+      writersIn(get, patient).flatMap((writer) => laneKeysOf(patient, writer)),
+    );
+    await state.read(lanes, options);
   }
 
   /** See `findNamed`: one record by its name, also of a life whose log would take long. */
@@ -166,23 +179,15 @@ export class Records {
     const keyring = await this.#keyrings.load(patient, options);
     if (equalBytes(patient, this.#connection.keys.id)) this.#keyrings.ensureSeeds(patient, [category]);
     const seeds = seedsOf(keyring, [category], this.#keyrings.kitSerial(patient));
-    const { findNamed } = await import('./named-record.ts');
     return await findNamed(this.#connection, seeds, name, options);
-  }
-
-  /** Only who reads the records of others owes them lines. */
-  #owed(): Promise<AccessReports> {
-    this.#reports ??= import('./access-reports.ts').then((one) => new one.AccessReports(this.#connection));
-    return this.#reports;
   }
 
   async #reportSearch(patient: Uint8Array, options: CallOptions): Promise<void> {
     if (equalBytes(patient, this.#connection.keys.id) || options.reports === 'openings') return;
-    const reports = await this.#owed();
     const isLater = options.reports === 'later';
-    if (!reports.noteSearch(patient, isLater) || isLater) return;
+    if (!this.#reports.noteSearch(patient, isLater) || isLater) return;
     try {
-      await reports.tell([patient], options);
+      await this.#reports.tell([patient], options);
     } catch (error) {
       // Who is not in charge any more finds only what she has the keys of; the ledger takes no word of hers.
       if (ledgerRefusalOf(error) === undefined) throw error;
@@ -199,8 +204,23 @@ export class Records {
     labels: readonly string[],
     options: CallOptions = {},
   ): Promise<UploadedRecord[]> {
-    const { labelled } = await import('./labelling.ts');
-    return await labelled(this, hits, labels, options);
+    const opened = await this.openAll(hits, options);
+    const uploaded: UploadedRecord[] = [];
+    for (const group of Map.groupBy(opened, ({ hit }) => toHex(hit.patient)).values()) {
+      const [first] = group;
+      if (!first) continue;
+      const records = group.map(({ hit, resource, mediaType, keywords }) => ({
+        resource,
+        mediaType,
+        category: hit.compartment.category,
+        month: hit.compartment.period,
+        keywords: keywords.map(({ keyword }) => keyword),
+        labels,
+        amends: { recordId: hit.recordId, header: hit.header },
+      }));
+      uploaded.push(...(await this.upload({ patient: first.hit.patient, records }, options)));
+    }
+    return uploaded;
   }
 
   /** Opens one hit; see `openAll`. */
@@ -271,7 +291,6 @@ export class Records {
   /** The proven headers of hits, and what opens one of them. */
   async #anchored(hits: readonly Hit[], options: CallOptions) {
     const keys = new Map(hits.map((hit) => [hit, this.#keyOf(hit)]));
-    const { openContent, unlessErased, verifiedHeaders } = await opening();
     const anchored = await verifiedHeaders(this.#connection, hits, options, (hit) => keys.get(hit));
     const open = async ({ hit, header, opened }: AnchoredHeader): Promise<OpenedRecord | undefined> => {
       checkAborted(options);
@@ -293,7 +312,7 @@ export class Records {
 
   /** Reports that were not committed yet, in number of records. */
   async pendingReports(): Promise<number> {
-    return (await this.#reports)?.pending ?? 0;
+    return await Promise.resolve(this.#reports.pending);
   }
 
   /**
@@ -301,7 +320,6 @@ export class Records {
    * searches it, or reads it with a line in the patient's list, does.
    */
   async isWatched(options: CallOptions = {}): Promise<boolean> {
-    const { watchedSchema } = await import('../wire/api-records.ts');
     const request = { method: 'GET', path: '/watched' } as const;
     return (await this.#connection.api.json(request, watchedSchema, options)).watched;
   }
@@ -325,18 +343,17 @@ export class Records {
    * @throws ClientError when the network does not take it; it stays pending.
    */
   async flushReports(options: CallOptions & { readonly together?: number } = {}): Promise<void> {
-    await (await this.#reports)?.flush(options, options.together);
+    await this.#reports.flush(options, options.together);
   }
 
   async #reportOpened(hits: readonly Hit[], options: CallOptions): Promise<void> {
     const foreign = hits.filter(({ patient }) => !equalBytes(patient, this.#connection.keys.id));
     if (foreign.length === 0) return;
-    const reports = await this.#owed();
     const isLater = (options.reports ?? 'now') !== 'now';
-    reports.noteOpened(foreign, isLater);
+    this.#reports.noteOpened(foreign, isLater);
     if (isLater) return;
     const patients = foreign.map(({ patient }) => patient);
-    await reports.tell(patients, options);
+    await this.#reports.tell(patients, options);
   }
 
   /**
@@ -349,8 +366,7 @@ export class Records {
     options: CallOptions = {},
   ): Promise<void> {
     if (equalBytes(patient, this.#connection.keys.id)) return;
-    const reports = await this.#owed();
-    reports.note({ patient, records, action: 'print' });
-    await reports.tell([patient], options);
+    this.#reports.note({ patient, records, action: 'print' });
+    await this.#reports.tell([patient], options);
   }
 }

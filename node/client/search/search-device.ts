@@ -11,6 +11,7 @@ import type { Hit, SearchResult, SearchTask } from './search.ts';
 import { matchesIn, rowsInPart } from './tag-match.ts';
 import type { Match, SearchLanes, SearchSeed } from './tag-match.ts';
 import { WrittenPlaces } from './written-places.ts';
+import { searchByQuestions } from './search-questions.ts';
 
 /** What a first look waits for, of each writer: after an import all of a long life is new. */
 const NEWEST_MS = 62 * 24 * 3_600_000;
@@ -40,7 +41,7 @@ export async function searchOnDevice(
   const streamed =
     streams.length === 0 || task.isByPeople === true
       ? undefined
-      : await (await import('./search-questions.ts')).searchByQuestions(connection, task, options, streams);
+      : await searchByQuestions(connection, task, options, streams);
   const isMeant = ({ timeMs }: Hit): boolean => timeMs >= (task.sinceMs ?? 0);
   const unique = distinct(inOrderOf(task.seeds, hits));
   const all = ordered([...unique, ...(streamed?.hits ?? [])].filter(isMeant), task.compartments);

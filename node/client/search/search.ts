@@ -1,8 +1,12 @@
 import { normaliseKeyword, toHex } from '#crypto';
 import type { CID, CompartmentName, DelegateCompartment } from '#crypto';
+import { rangeFaultOf, searchKeywordsOf, searchTermsOf } from '#node/records';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { SearchSeed } from './tag-match.ts';
+import { searchOnDevice } from './search-device.ts';
+import { searchByQuestions } from './search-questions.ts';
+import { ClientError } from '../wire/client-error.ts';
 
 /** One line in the patient's audit list stands for the searches of one person for so long. */
 export const SEARCH_WINDOW_MS = 3_600_000;
@@ -96,7 +100,7 @@ export async function search(
   init: SearchInit,
   options: CallOptions = {},
 ): Promise<SearchResult> {
-  const found = await searchFor(connection, await taskOf(init), options);
+  const found = await searchFor(connection, taskOf(init), options);
   const { erased } = connection;
   return { ...found, hits: found.hits.filter(({ recordId }) => !erased.has(toHex(recordId))) };
 }
@@ -107,12 +111,9 @@ async function searchFor(
   options: CallOptions,
 ): Promise<SearchResult> {
   if ((task.matching ?? connection.matching) === 'device') {
-    // Fetched by who searches: a sign-in has no use for it.
-    const { searchOnDevice } = await import('./search-device.ts');
     const found = await searchOnDevice(connection, task, options);
     if (found !== undefined) return found;
   }
-  const { searchByQuestions } = await import('./search-questions.ts');
   const asked = await searchByQuestions(connection, task, options);
   return { ...asked, hits: asked.hits.filter(({ timeMs }) => timeMs >= (task.sinceMs ?? 0)) };
 }
@@ -122,19 +123,16 @@ const LISTING = /^(?:\*|type:[a-z]+)$/i;
 const KEYWORD = /^(?:[a-z]+:[\w.-]+|\p{L}[\p{L}\p{M}]+)$/u;
 
 /** @throws ClientError `input-invalid` */
-async function termsOf({ keywords, anyOf = [] }: SearchInit): Promise<SearchTask['terms']> {
+function termsOf({ keywords, anyOf = [] }: SearchInit): SearchTask['terms'] {
   const texts = [keywords].flat();
   const isListing = texts.length > 0 && texts.every((text) => LISTING.test(text));
-  if (!isListing || !anyOf.every((one) => KEYWORD.test(one))) {
-    const { typedTermsOf } = await import('./search-terms.ts');
-    return typedTermsOf(texts, anyOf);
-  }
+  if (!isListing || !anyOf.every((one) => KEYWORD.test(one))) return typedTermsOf(texts, anyOf);
   const listed = [...new Set(texts.map(normaliseKeyword))].map((keyword) => [keyword]);
   return anyOf.length === 0 ? listed : [...listed, [...new Set(anyOf.map(normaliseKeyword))]];
 }
 
 /** @throws ClientError `input-invalid` */
-async function taskOf(init: SearchInit): Promise<SearchTask> {
+function taskOf(init: SearchInit): SearchTask {
   const { patient, compartments, seeds, held, isByPeople, isFirstLook, matching, limit, sinceMs } = init;
   return {
     patient,
@@ -145,7 +143,22 @@ async function taskOf(init: SearchInit): Promise<SearchTask> {
     ...(sinceMs === undefined ? {} : { sinceMs }),
     ...(isFirstLook === undefined ? {} : { isFirstLook }),
     ...(matching === undefined ? {} : { matching }),
-    terms: await termsOf(init),
+    terms: termsOf(init),
     limit: limit ?? Number.POSITIVE_INFINITY,
   };
+}
+
+/**
+ * What somebody typed, as terms that must all be met, each by any of its keywords; of `anyOf` one is enough.
+ * @throws ClientError `input-invalid`
+ */
+function typedTermsOf(texts: readonly string[], anyOf: readonly string[]): string[][] {
+  // A range that is none would be searched for as words, find nothing and look like a proof that nothing is there.
+  const fault = texts.map(rangeFaultOf).find((one) => one !== undefined);
+  if (fault !== undefined) throw new ClientError('input-invalid', { what: fault });
+  const listed = texts.flatMap(searchTermsOf);
+  const either = anyOf.length === 0 ? [] : [anyOf.flatMap(searchKeywordsOf)];
+  const terms = [...new Map([...listed, ...either].map((term) => [term.join(' '), term])).values()];
+  if (terms.length === 0) throw new ClientError('input-invalid', { what: 'no keyword' });
+  return terms;
 }

@@ -10,6 +10,7 @@ import {
 import type { Assignment, AssignmentRequest, Person } from '#consensus/ledger';
 import { CATEGORIES } from '#node/records';
 import { ClientError } from '../wire/client-error.ts';
+import { enrol } from './device-enrolment.ts';
 import type { DeviceAnswer } from './device-enrolment.ts';
 import type { Connection } from '../wire/connection.ts';
 import { readEach, readList } from '../proven/counted-list.ts';
@@ -178,7 +179,6 @@ export class Care {
     init: EnrolDeviceInit,
     options: CallOptions = {},
   ): Promise<{ device: Uint8Array; height: number }> {
-    const { enrol } = await import('./device-enrolment.ts');
     const device = await enrol(this.#connection, init, options);
     const { height } = await this.giveKits(this.#connection.keys.id, { ...init, device }, options);
     return { device, height };

@@ -13,10 +13,14 @@ import type { OpenedRecord } from '../records/opening.ts';
 import { search, SEARCH_WINDOW_MS } from '../search/search.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import type { CoveringLetter } from './covering-letter.ts';
+import { openSharedEach, openSharedHits } from './shared-opening.ts';
 import type { SharedOpening } from './shared-opening.ts';
 import type { Submitted } from '../wire/submission.ts';
 import { newestRequests } from './requests.ts';
 import type { RequestWay } from './requests.ts';
+import { openNote, storeNote } from '../account/sealed-note.ts';
+import { issueGrant } from './grant-issue.ts';
+import { openGrantTerms } from './grant-terms.ts';
 
 export interface GrantInit extends Selection {
   readonly delegate: Uint8Array;
@@ -39,9 +43,6 @@ export interface ReceivedGrant {
   readonly terms: GrantTerms;
 }
 
-/** Fetched by who writes or reads a text: a home page only counts requests. */
-const notes = () => import('../account/sealed-note.ts');
-
 /** Conditional sharing (SCHEME 5): requests, grants, revocations, and reading what was shared. */
 export class Sharing {
   readonly #connection: Connection;
@@ -63,7 +64,6 @@ export class Sharing {
     const { patient, to, message } = init;
     let link: CID | null = null;
     if (message !== undefined) {
-      const { storeNote } = await notes();
       link = await storeNote(this.#connection, message, await this.#keyrings.person(to, options), options);
     }
     const submitted = await this.#connection.submission.submit(
@@ -108,14 +108,12 @@ export class Sharing {
   }
 
   async #note(link: CID, from: Uint8Array, options: CallOptions): Promise<string> {
-    const { openNote } = await notes();
     return await openNote(this.#connection, link, await this.#keyrings.person(from, options), options);
   }
 
   /** Refuses a request; the reason is sealed to the requester. */
   async refuseRequest(request: GrantRequest, reason?: string, options: CallOptions = {}): Promise<Submitted> {
     const recipient = await this.#keyrings.person(request.from, options);
-    const { storeNote } = await notes();
     const link = reason === undefined ? null : await storeNote(this.#connection, reason, recipient, options);
     return await this.#connection.submission.submit(
       'grant.refuse',
@@ -130,7 +128,6 @@ export class Sharing {
    * @throws ClientError `no-access`, `input-invalid` above 64 compartments.
    */
   async grant(init: GrantInit, options: CallOptions = {}): Promise<Submitted & { grant: Uint8Array }> {
-    const { issueGrant } = await import('./grant-issue.ts');
     return await issueGrant(this.#connection, this.#keyrings, init, options);
   }
 
@@ -177,7 +174,6 @@ export class Sharing {
     const grant = await this.#grant(grantId, options);
     const known = this.#received.get(toHex(grantId));
     if (known) return { grant, terms: known };
-    const { openGrantTerms } = await import('./grant-terms.ts');
     const terms = await openGrantTerms(this.#connection, grant, options);
     this.#received.set(toHex(grantId), terms);
     return { grant, terms };
@@ -234,7 +230,6 @@ export class Sharing {
       throw new ClientError('input-invalid', { what: 'more hits than one request' });
     const asked = access ? { access } : {};
     const purpose = init.purpose ?? received.terms.purpose;
-    const { openSharedHits } = await import('./shared-opening.ts');
     return await openSharedHits(this.#connection, { ...received, hits, purpose, ...asked }, options);
   }
 
@@ -245,7 +240,6 @@ export class Sharing {
   ): AsyncGenerator<OpenedRecord> {
     const received = await this.open(init.grant, options);
     const { purpose } = received.terms;
-    const { openSharedEach } = await import('./shared-opening.ts');
     yield* openSharedEach(this.#connection, { ...received, hits: init.hits, purpose }, options);
   }
 

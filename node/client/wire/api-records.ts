@@ -2,7 +2,7 @@ import { base64Url, cidText, hex32, STORE_READ_LINKS_MAX } from './api.ts';
 import { bool, choice, int, list, nullable, object, optional, text } from './wire-shape.ts';
 import type { ShapeOf } from './wire-shape.ts';
 
-// What is asked of a node for records and about people: a sign-in needs none of it.
+// Schemas of the endpoints for records and people.
 
 /** Body of `POST /store`, DAG-CBOR: `{ blocks: [{ codec: 'raw'|'dag-cbor', bytes }] }`. */
 export const storedSchema = object({ cids: list(cidText) });

@@ -1,14 +1,19 @@
-import { matchesDigest, webBodies } from '#crypto';
+import { encode, fromBase64Url, fromHex, linkOf, matchesDigest, toHex, webBodies } from '#crypto';
 import type { Backend, CID } from '#crypto';
 import type { Receipt } from '#consensus/ledger';
-import type { BlocksAhead } from './blocks-ahead.ts';
+import { BLOCK_BYTES_MAX, BlocksAhead } from './blocks-ahead.ts';
 import { ClientError } from './client-error.ts';
 import type { CallOptions } from './deadline.ts';
 import type { NodeApi } from './node-api.ts';
+import { STORE_CONTENT_TYPE } from './api.ts';
+import { receiptsSchema, storedSchema } from './api-records.ts';
 
-/** Largest block of the network (1 MiB): a longer answer is not read. */
-export const BLOCK_BYTES_MAX = 1024 * 1024;
-/** Fewer are asked for one by one: what brings them together has to be fetched as well. */
+/** Bytes of a request, but for one larger block: at 256 kbit/s it is at the node well within the minute that this gives it. */
+const BATCH_BYTES_MAX = 1024 * 1024;
+/** CBOR around one block of a store request: map heads, the names `codec` and `bytes`, the codec, lengths. */
+const BLOCK_FRAME_BYTES = 48;
+const REQUEST_FRAME_BYTES = 64;
+/** Number of blocks from which on reads are batched; fewer are requested one by one. */
 const MANY = 8;
 
 export interface StoredBlock {
@@ -17,9 +22,6 @@ export interface StoredBlock {
   /** When whoever made the block has hashed it already. */
   readonly cid?: CID;
 }
-
-/** Fetched by who writes, or opens many: most do neither. */
-const inBulk = () => import('./block-store.ts');
 
 /** Blocks to and from the node. What comes is checked against its own address, so the node can only withhold. */
 export class BlockExchange {
@@ -34,19 +36,29 @@ export class BlockExchange {
   }
 
   /** Has these come together when they are asked for, if they are many, see `BlocksAhead.expect`. */
-  async expect(links: readonly CID[]): Promise<void> {
-    if (links.length >= MANY) (await this.#together()).expect(links);
+  expect(links: readonly CID[]): void {
+    if (links.length >= MANY) this.#together().expect(links);
   }
 
-  async #together(): Promise<BlocksAhead> {
-    const { BlocksAhead } = await inBulk();
+  #together(): BlocksAhead {
     return (this.#ahead ??= new BlocksAhead(this.#api));
   }
 
   /** Stores blocks, many small ones in one request; the links come back in the order of the blocks. */
   async put(blocks: readonly StoredBlock[], options: CallOptions = {}): Promise<CID[]> {
-    const { storeBlocks } = await inBulk();
-    return await storeBlocks(this.#api, blocks, options);
+    const links = blocks.map((block) => block.cid ?? linkOf(block.codec, block.bytes));
+    let done = 0;
+    for (const batch of batchesOf(blocks)) {
+      const body = { type: STORE_CONTENT_TYPE, bytes: encode({ blocks: batch }) };
+      const answer = await this.#api.json({ method: 'POST', path: '/store', body }, storedSchema, options);
+      const expected = links.slice(done, done + batch.length).map(String);
+      if (answer.cids.length !== expected.length || expected.some((cid, i) => answer.cids[i] !== cid)) {
+        throw new ClientError('proof-invalid', { what: 'links of stored blocks' });
+      }
+      done += batch.length;
+      options.onProgress?.({ what: 'stored', done, total: blocks.length });
+    }
+    return links;
   }
 
   /** One block. @throws ClientError `proof-invalid` when the bytes are not those of the link. */
@@ -60,7 +72,7 @@ export class BlockExchange {
   }
 
   async #get(cid: CID, options: CallOptions): Promise<Uint8Array> {
-    const ahead = this.#onTheirWay > MANY ? await this.#together() : this.#ahead;
+    const ahead = this.#onTheirWay > MANY ? this.#together() : this.#ahead;
     const bytes =
       (await ahead?.take(cid, options)) ??
       (await this.#api.bytes(
@@ -78,7 +90,25 @@ export class BlockExchange {
     args: { patient: Uint8Array; headers: readonly CID[] },
     options: CallOptions = {},
   ): Promise<Receipt[]> {
-    const { gatherReceipts } = await inBulk();
-    return await gatherReceipts(this.#api, args, options);
+    const json = { patient: toHex(args.patient), headers: args.headers.map(String) };
+    const answer = await this.#api.json({ method: 'POST', path: '/receipts', json }, receiptsSchema, options);
+    return answer.receipts.map((r) => ({ node: fromHex(r.node), signature: fromBase64Url(r.signature) }));
   }
+}
+
+function* batchesOf(blocks: readonly StoredBlock[]): Generator<StoredBlock[]> {
+  let batch: StoredBlock[] = [];
+  let bytes = REQUEST_FRAME_BYTES;
+  for (const { codec, bytes: content } of blocks) {
+    if (content.length > BLOCK_BYTES_MAX) throw new ClientError('input-invalid', { what: 'block too large' });
+    const size = content.length + BLOCK_FRAME_BYTES;
+    if (batch.length > 0 && bytes + size > BATCH_BYTES_MAX) {
+      yield batch;
+      batch = [];
+      bytes = REQUEST_FRAME_BYTES;
+    }
+    batch.push({ codec, bytes: content });
+    bytes += size;
+  }
+  if (batch.length > 0) yield batch;
 }

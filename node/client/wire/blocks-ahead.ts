@@ -2,11 +2,12 @@ import { decode, expectList } from '#crypto';
 import type { CID } from '#crypto';
 import { GatheredReads } from '../proven/gathered-reads.ts';
 import { STORE_READ_LINKS_MAX } from './api.ts';
-import { BLOCK_BYTES_MAX } from './block-exchange.ts';
 import { ClientError } from './client-error.ts';
 import type { CallOptions } from './deadline.ts';
 import type { NodeApi } from './node-api.ts';
 
+/** Largest block of the network (1 MiB): a longer answer is not read. */
+export const BLOCK_BYTES_MAX = 1024 * 1024;
 /** What one answer holds at most: a megabyte, and a last block beyond it. */
 const ANSWER_BYTES_MAX = 2 * BLOCK_BYTES_MAX + 1024;
 

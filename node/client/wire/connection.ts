@@ -9,9 +9,7 @@ import { MemberHistory } from '../proven/member-history.ts';
 import { NodeApi } from './node-api.ts';
 import { ProvenState } from '../proven/proven-state.ts';
 import { Session } from './session.ts';
-import { lazyPart } from './lazy-part.ts';
-import type { LazyPart } from './lazy-part.ts';
-import type { Submission } from './submission.ts';
+import { Submission } from './submission.ts';
 import { emptyVault } from '../account/vault.ts';
 import type { KeptKeyrings } from '../keyring/keyring-box.ts';
 import type { Vault } from '../account/vault.ts';
@@ -57,8 +55,7 @@ export class Connection {
   readonly blocks: BlockExchange;
   /** Ids (hex) of records that this client erased or found erased: a search does not name them again. */
   readonly erased = new Set<string>();
-  /** Fetched by who writes to the ledger: most only read. */
-  readonly submission: LazyPart<Submission>;
+  readonly submission: Submission;
   readonly #keys: PersonKeys | undefined;
 
   constructor(init: ConnectionInit) {
@@ -85,10 +82,7 @@ export class Connection {
     const history = new MemberHistory({ api, signatures, genesis, vault, clock, ...trusted });
     this.state = new ProvenState({ api, backend, genesis, evidence, history }, vault.newestHeight);
     this.blocks = new BlockExchange(this.api, init.backend);
-    this.submission = lazyPart<Submission>(
-      async () => new (await import('./submission.ts')).Submission(this),
-      {},
-    );
+    this.submission = new Submission(this);
   }
 
   get hasKeys(): boolean {

@@ -1,5 +1,6 @@
 import { toHex } from '#crypto';
 import type { Backend } from '#crypto';
+import { goodSignatures } from '#crypto/words';
 import type { SignatureCheck } from '#crypto/words';
 
 /** More than one answer of a log can have, so that none is forgotten before its head is verified. */
@@ -13,8 +14,6 @@ export class GoodSignatures {
   readonly backend: Backend;
   /** Names of signatures, the newest last. */
   readonly #good = new Set<string>();
-  /** Whether the platform's verifier is loaded: most sign-ins see a few heads and do without. */
-  isLoaded = false;
 
   constructor(backend: Backend) {
     const { signatures } = backend;
@@ -31,8 +30,6 @@ export class GoodSignatures {
 
   async expect(checks: readonly SignatureCheck[]): Promise<void> {
     if (this.backend.name !== 'noble') return;
-    const { goodSignatures } = await import('#crypto/words');
-    this.isLoaded = true;
     const open = new Map(checks.map((check) => [nameOf(check), check]));
     for (const name of open.keys()) if (this.#good.has(name)) open.delete(name);
     for (const one of await goodSignatures([...open.values()])) this.#good.add(nameOf(one));

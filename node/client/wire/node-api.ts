@@ -3,6 +3,7 @@ import { ClientError } from './client-error.ts';
 import { deadline, networkError } from './deadline.ts';
 import type { CallOptions } from './deadline.ts';
 import type { Shape } from './wire-shape.ts';
+import { patiently } from './patience.ts';
 
 /** Largest JSON answer that is read: a proof of STATE_KEYS_MAX keys, or a whole ledger block, in base64url. */
 export const ANSWER_BYTES_MAX = 24 * 1024 * 1024;
@@ -79,12 +80,9 @@ export class NodeApi {
     } catch (error) {
       if (use !== 'renewing' || !isPaced(error)) throw error;
       // Many records are more requests than a node takes at once: it says when to go on.
-      const { patiently } = await import('./patience.ts');
       const { onProgress: _, ...quiet } = options;
       return await patiently({ ...quiet, patienceMs: PACED_MS_MAX }, send, isPaced);
     }
-    // Fetched by who has a long work before her.
-    const { patiently } = await import('./patience.ts');
     return await patiently(options, send);
   }
 

@@ -1,4 +1,4 @@
-import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
+import { equalBytes, fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
 import {
   hashTransaction,
   isPriority,
@@ -8,10 +8,12 @@ import {
   TRANSACTION_BYTES_MAX,
 } from '#consensus/ledger';
 import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
-import { submittedSchema } from './api.ts';
+import { certifiedHeadSchema, submittedSchema } from './api.ts';
 import { ClientError, isLedgerRefusal } from './client-error.ts';
 import type { Connection } from './connection.ts';
 import type { CallOptions } from './deadline.ts';
+import { submitSideBySide } from './side-by-side.ts';
+import { gatherCommitted } from '../proven/committed.ts';
 
 /** A transaction that was not taken within this many blocks is void: it cannot surprise its sender later. */
 const EXPIRY_HEIGHTS = 1_000;
@@ -59,10 +61,7 @@ export class Submission {
     const send = (body: Bodies[K], nonce: number, height: number): Promise<Submitted> =>
       this.#sendUnder(nonce, this.#sign(kind, body, nonce, height), options);
     const submit = (body: Bodies[K]): Promise<Submitted> => this.#submitNow(kind, body, options);
-    const mine = this.#tail.then(async () => {
-      const { submitSideBySide } = await import('./side-by-side.ts');
-      return await submitSideBySide(this.#connection, bodies, { send, submit }, options);
-    });
+    const mine = this.#tail.then(() => submitSideBySide(this.#connection, bodies, { send, submit }, options));
     this.#tail = mine.catch(() => undefined);
     return mine;
   }
@@ -112,7 +111,6 @@ export class Submission {
     this.#signed.set(nonce, first);
     const submitted = await this.send(wire, options);
     if (isProven || first !== name) {
-      const { gatherCommitted } = await import('../proven/committed.ts');
       const { hash, height } = submitted;
       await gatherCommitted(this.#connection, height, (one) => equalBytes(one.hash, hash), options);
     }
@@ -137,7 +135,6 @@ export class Submission {
     profile: Uint8Array | undefined,
     options: CallOptions,
   ): Promise<Submitted> {
-    const { headHeight } = await import('./head-height.ts');
     const height = await headHeight(this.#connection, options);
     const wire = this.#sign('person.register', body, 0, height);
     return await this.send(wire, options, { use: 'no-session', profile });
@@ -169,4 +166,20 @@ export class Submission {
       throw new ClientError('proof-invalid', { what: 'transaction hash' });
     return { hash, height: answer.height };
   }
+}
+
+/** The height of the verified head, for who has no session yet: a client that has seen nothing would sign what is void already. */
+async function headHeight(
+  { api, state }: Pick<Connection, 'api' | 'state'>,
+  options: CallOptions,
+): Promise<number> {
+  try {
+    const request = { method: 'GET', path: '/head' } as const;
+    const answer = await api.json(request, certifiedHeadSchema, options, 'no-session');
+    await state.acceptHead(fromBase64Url(answer.header), fromBase64Url(answer.certificate), options);
+  } catch (error) {
+    // Before the first block there is none.
+    if (!(error instanceof ClientError) || error.api?.code !== 'not-found') throw error;
+  }
+  return state.newestHeight;
 }
