@@ -6,8 +6,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { DIST, loadAssets, servedFiles, SERVICE_WORKER_PATH } from './assets.ts';
 import { releaseOf } from './release.ts';
-import { assertNoCycle, lotsOf, noteChunks, splittingOf } from './build-chunks.ts';
-import type { Chunks, Lot } from './build-chunks.ts';
+import { assertNoCycle, noteChunks } from './build-chunks.ts';
+import type { Chunks } from './build-chunks.ts';
 
 const DASHBOARD = fileURLToPath(new URL('./', import.meta.url));
 const ROOT = fileURLToPath(new URL('../', import.meta.url));
@@ -31,14 +31,8 @@ const STAMP = 'inputs.sha256';
 const MANIFEST = 'manifest.json';
 /** What each script is made of: for tests, never served. */
 const CHUNKS = 'chunks.json';
-/** Loaded after the page, and still of the shell: the start page with its words. */
-const SHELL_SOURCES = [
-  'dashboard/app/worker/worker.ts',
-  'dashboard/app/pages/public/start.tsx',
-  'dashboard/app/pages/public/words/en-start.ts',
-  // How to wait for a node that has too much to do: it would not give this out then.
-  'node/client/wire/patience.ts',
-];
+/** Scripts that the page does not name, but that the offline shell needs: the worker and the start page. */
+const SHELL_SOURCES = ['dashboard/app/worker/worker.ts', 'dashboard/app/pages/public/start.tsx'];
 const LOCK = join(DASHBOARD, 'dist.lock');
 const LOCK_POLL_MS = 100;
 /** Far longer than a build takes. */
@@ -148,34 +142,25 @@ async function inProduction(run: () => Promise<void>): Promise<void> {
   }
 }
 
-/**
- * Twice: the first time says which sources are loaded together, the second puts each such lot into one script, which
- * compresses better than twenty and is asked for once.
- */
 async function bundle(outDir: string): Promise<void> {
-  const chunks = await bundleApp(outDir, lotsOf(await bundleApp(outDir, { page: [], worker: [] })));
+  const chunks = await bundleApp(outDir);
   assertNoCycle(chunks);
-  await bundleServiceWorker(outDir, shellOf(outDir, chunks));
+  await bundleServiceWorker(outDir, chunks);
   writeFileSync(join(outDir, CHUNKS), JSON.stringify(sortedByName(chunks), null, 1));
 }
 
-async function bundleApp(
-  outDir: string,
-  lots: { page: readonly Lot[]; worker: readonly Lot[] },
-): Promise<Chunks> {
+async function bundleApp(outDir: string): Promise<Chunks> {
   // Only who builds needs the bundler: a node that serves what was built does not have it.
   const { build } = await import('vite');
   const chunks: Chunks = {};
-  // 42 bits tell a changed file from the one before, and the first page names a hundred of them.
-  const names = {
+  const output = {
+    // The server and the service worker recognise immutable files by this form of name.
     entryFileNames: 'assets/[name].[hash:7].js',
-    // Named by content alone: names would be a kilobyte of what a sign-in loads, and the list of chunks has them.
-    chunkFileNames: 'assets/p.[hash:7].js',
+    chunkFileNames: 'assets/[name].[hash:7].js',
     assetFileNames: 'assets/[name].[hash:7][extname]',
+    // Everything that an entry imports statically goes into one script, instead of twenty small ones.
+    codeSplitting: { groups: [{ name: 'core', tags: ['$initial' as const] }] },
   };
-  // Of the forms in which a link can be written, those that nobody asks for are left out.
-  const treeshake = { manualPureFunctions: ['rfc4648', 'baseX'] };
-  const outputOf = (list: readonly Lot[]) => ({ ...names, codeSplitting: splittingOf(ROOT, list) });
   await build({
     configFile: false,
     root: join(DASHBOARD, 'app'),
@@ -186,12 +171,7 @@ async function bundleApp(
     worker: {
       format: 'es',
       plugins: () => [noteChunks(ROOT, chunks)],
-      // A lot holds on purpose what some ask for by its name as well.
-      rollupOptions: {
-        output: outputOf(lots.worker),
-        treeshake,
-        checks: { ineffectiveDynamicImport: false },
-      },
+      rollupOptions: { output },
     },
     build: {
       outDir,
@@ -200,11 +180,10 @@ async function bundleApp(
       // An inlined picture or style would be a `data:` address or a style element, which the policy forbids.
       assetsInlineLimit: 0,
       cssCodeSplit: true,
-      // Which scripts each page brings along is as long as a page; what is left in the list are the styles.
-      modulePreload: { polyfill: false, resolveDependencies: (_, names) => names.filter(isStyle) },
+      modulePreload: { polyfill: false },
       reportCompressedSize: false,
       // How long the bundler's own parts take concerns nobody who only wants the pages.
-      rollupOptions: { output: outputOf(lots.page), checks: { pluginTimings: false } },
+      rollupOptions: { output, checks: { pluginTimings: false } },
     },
   });
   return chunks;
@@ -226,8 +205,9 @@ function shellOf(outDir: string, chunks: Chunks): string[] {
 }
 
 /** One file of its own, with the list of what it keeps; the name of its cache changes with the page or the list. */
-async function bundleServiceWorker(outDir: string, shell: readonly string[]): Promise<void> {
+async function bundleServiceWorker(outDir: string, chunks: Chunks): Promise<void> {
   const { build } = await import('vite');
+  const shell = shellOf(outDir, chunks);
   const html = readFileSync(join(outDir, 'index.html'));
   const name = createHash('sha256').update(html).update(JSON.stringify(shell)).digest('hex').slice(0, 16);
   await build({
@@ -235,6 +215,7 @@ async function bundleServiceWorker(outDir: string, shell: readonly string[]): Pr
     root: join(DASHBOARD, 'app'),
     logLevel: 'warn',
     publicDir: false,
+    plugins: [noteChunks(ROOT, chunks)],
     define: { SHELL: JSON.stringify(shell), SHELL_NAME: JSON.stringify(`phr-shell-${name}`) },
     build: {
       outDir,
@@ -260,8 +241,6 @@ async function writeRoutes(outDir: string): Promise<void> {
   const { ALL_ROUTES } = await import('./app/router/all-routes.ts');
   writeFileSync(join(outDir, 'routes.json'), JSON.stringify(ALL_ROUTES.map(({ path }) => path)));
 }
-
-const isStyle = (name: string): boolean => name.endsWith('.css');
 
 function compress(outDir: string): void {
   for (const name of readdirSync(join(outDir, 'assets'))) {

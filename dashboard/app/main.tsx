@@ -13,8 +13,10 @@ import { chooseLanguage, startLanguage } from './words/translate.ts';
 const root = document.getElementById('app');
 if (root === null) throw new Error('the page has no place for the app');
 followLinks(document.documentElement);
-await chooseLanguage(startLanguage());
-followSession();
-root.replaceChildren();
-render(<Shell />, root);
-keepApp();
+// No top-level await: a language's script may import this one, and the two would wait for each other.
+void chooseLanguage(startLanguage()).then(() => {
+  followSession();
+  root.replaceChildren();
+  render(<Shell />, root);
+  keepApp();
+});

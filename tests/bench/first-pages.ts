@@ -8,8 +8,8 @@ const everything = { groups: [], concerning: '', institution: '', fromMs: null, 
 
 /** What the first pages ask of their worker: title, who is signed in, and the call. */
 export const FIRST_PAGES: [string, string, (context: WorkerContext) => Promise<unknown>][] = [
-  ['doctor: home', 'alice', (context) => doctorCalls['doctor.home'](context, undefined)],
-  ['patient: share', 'maria', (context) => patientCalls['patient.recipients'](context, undefined)],
+  ['doctor: home', 'alice', (context) => doctorCalls['doctor.home'](context)],
+  ['patient: share', 'maria', (context) => patientCalls['patient.recipients'](context)],
   [
     'administrator: home',
     'administrator 0 0',

@@ -96,7 +96,7 @@ async function visit(what: string): Promise<void> {
       if (parts.length === Number(isLater)) parts.push(figures());
     },
   };
-  const { work } = await doctorCalls['doctor.home'](context, undefined);
+  const { work } = await doctorCalls['doctor.home'](context);
   const named = work?.filter(({ person, fresh }) => person.name !== '' && fresh === NEW_RECORDS) ?? [];
   if (named.length !== PATIENTS) throw new Error(`${named.length} of ${PATIENTS} are named`);
   print(

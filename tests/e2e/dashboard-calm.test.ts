@@ -5,15 +5,8 @@ import { eventually, serveFake } from '../unit/dashboard/harness.ts';
 import { go, signIn } from './dashboard-world.ts';
 import { openPatientWorld, PASSPHRASE } from './dashboard-patient-world.ts';
 import type { PatientWorld } from './dashboard-patient-world.ts';
-import { HOME_BYTES_MAX, LoadPath, RECORD_BYTES_MAX, STEPS } from '../unit/dashboard-app/load-path.ts';
+import { HOME_BYTES_MAX, HOME_SOURCES, LoadPath } from '../unit/dashboard-app/load-path.ts';
 import { say } from './words.ts';
-
-const KIB = 1024;
-/** An application is another way. */
-const WAY_HOME = ['first', 'start', 'signIn', 'patientHome'] as const;
-const WAY_TO_RECORD = [...WAY_HOME, 'homeRecord', 'search'] as const;
-/** 120 KB, worker included. */
-const FIRST_LOAD_BYTES_MAX = 120_000;
 
 let all: PatientWorld;
 
@@ -42,34 +35,18 @@ const bytesOf = (received: ReadonlyMap<string, number>): number =>
   appFiles(received).reduce((sum, [, length]) => sum + length, 0);
 
 describe('what a browser loads', () => {
-  it('for a sign-in, all but the stretching of the passphrase, is no more than 120 KB', async () => {
+  it('shows the start page while the worker is still loading', async () => {
     const { page, context } = await all.world.window();
-    const received = countTransfers(page);
+    let isAsked = false;
+    // The request for the worker's script is never answered.
+    await context.route('**/assets/worker.*.js', () => void (isAsked = true));
     await page.goto('/');
-    const keys = new LoadPath().filesFor(['dashboard/app/worker/account/entry.ts']);
-    const hasKeys = (): boolean => [...keys].every((name) => received.has(`/${name}`));
-    await page.getByLabel(say('public.sign-in.name')).waitFor();
-    expect(hasKeys()).toBe(false);
-    // Fetched when somebody begins to type.
-    await page.getByLabel(say('public.sign-in.name')).focus();
-    await eventually(() => Promise.resolve(hasKeys())).toBe(true);
-    expect(bytesOf(received)).toBeGreaterThan(60 * KIB);
-    expect(bytesOf(received)).toBeLessThanOrEqual(FIRST_LOAD_BYTES_MAX);
+    await page.getByLabel(say('public.sign-in.name')).fill('maria');
+    await eventually(() => Promise.resolve(isAsked)).toBe(true);
     await context.close();
   });
 
-  it('for an application, with the worker that names the institutions, is no more than 120 KB', async () => {
-    const { page, context } = await all.world.window();
-    const received = countTransfers(page);
-    await page.goto('/register/patient');
-    await page.getByLabel(say('public.register.family')).waitFor();
-    const worker = [...received.keys()].filter((path) => /\/assets\/worker\./.test(path));
-    expect(worker).toHaveLength(1);
-    expect(bytesOf(received)).toBeLessThanOrEqual(FIRST_LOAD_BYTES_MAX);
-    await context.close();
-  });
-
-  it('for the patient’s home is what the bounds count, until it stands and with what the record says', async () => {
+  it('for the patient’s home is what the budget counts, and within it', async () => {
     const { page, context } = await all.world.window();
     const received = countTransfers(page);
     // Unchanged since it was shown last, here or in another window, it would be there without being read.
@@ -79,18 +56,13 @@ describe('what a browser loads', () => {
     await signIn(page, 'maria', PASSPHRASE);
     await page.getByText(say('clinical.ahead.none')).waitFor();
     // The worker and what it loads are among them, also what comes last.
-    const path = new LoadPath();
-    const filesOn = (way: readonly (keyof typeof STEPS)[]): string[] =>
-      [...path.filesFor(way.flatMap((step) => STEPS[step]))].map((name) => `/${name}`);
-    const [home, expected] = [filesOn(WAY_HOME), filesOn(WAY_TO_RECORD)];
+    const expected = [...new LoadPath().filesFor(HOME_SOURCES)].map((name) => `/${name}`);
     await eventually(() => Promise.resolve(expected.filter((name) => !received.has(name)))).toEqual([]);
     const files = appFiles(received);
     expect(files.filter(([, length]) => length === 0)).toEqual([]);
     const got = files.map(([name]) => name);
     expect(got.filter((name) => /\.(js|css)$/.test(name) && !expected.includes(name))).toEqual([]);
-    const ofHome = [...received].filter(([name]) => !/\.(js|css)$/.test(name) || home.includes(name));
-    expect(bytesOf(new Map(ofHome))).toBeLessThanOrEqual(HOME_BYTES_MAX);
-    expect(bytesOf(received)).toBeLessThanOrEqual(RECORD_BYTES_MAX);
+    expect(bytesOf(received)).toBeLessThanOrEqual(HOME_BYTES_MAX);
     await context.close();
   });
 });
@@ -318,7 +290,7 @@ describe('without the node', () => {
     expect(
       paths.filter((path) => path !== '/' && !/^\/assets\/.+\.[\w-]{7}\.(js|css|svg)$/.test(path)),
     ).toEqual([]);
-    // Page, styles, script, worker, start page and its words.
+    // Page, icon, styles, script, worker, and the start page with its parts.
     expect(paths.length).toBeGreaterThanOrEqual(7);
     await served.dashboard.stop();
     await page.reload();

@@ -1,10 +1,8 @@
-import { words as shell } from '../../dashboard/app/words/en.ts';
-import { SECTIONS } from '../../dashboard/app/words/loaders.ts';
-import type { WordKey } from '../../dashboard/app/words/loaders.ts';
+import { words as english } from '../../dashboard/app/words/catalogue-en.ts';
+import type { WordKey } from '../../dashboard/app/words/catalogue-en.ts';
 import type { Message } from '../../dashboard/app/words/words.ts';
 
-const sections = await Promise.all(Object.values(SECTIONS).map(async ({ en }) => (await en()).words));
-const all = new Map<string, Message>([shell, ...sections].flatMap((words) => Object.entries(words)));
+const all = new Map<string, Message>(Object.entries(english));
 
 /** What a page says in English, by its key: a better wording breaks no test. */
 export function say(key: WordKey, facts: Readonly<Record<string, string | number>> = {}): string {

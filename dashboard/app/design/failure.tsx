@@ -1,12 +1,10 @@
-import { useEffect, useState } from 'preact/hooks';
-import { language, loadWords, t } from '../words/translate.ts';
+import { t } from '../words/translate.ts';
 import type { CallError } from '../worker/call-error.ts';
 import { Button } from './button.tsx';
 import { Data } from './data.tsx';
 
 /** What happened, what is safe, what to do, and the code under which it is documented; nothing while nothing failed. */
 export function Failure({ error, onRetry }: { error: CallError | undefined; onRetry?: () => void }) {
-  useErrorWords(error !== undefined);
   if (error === undefined) return null;
   return (
     <div class="failure" role="alert">
@@ -28,17 +26,4 @@ export function Failure({ error, onRetry }: { error: CallError | undefined; onRe
       )}
     </div>
   );
-}
-
-/** The words for refusals come with the first of them; until then, or without the node, those that are always here. */
-function useErrorWords(isNeeded: boolean): void {
-  const chosen = language.value;
-  const [, setLoaded] = useState<string>();
-  useEffect(() => {
-    if (!isNeeded) return;
-    void loadWords(['errors']).then(
-      () => setLoaded(chosen),
-      () => undefined,
-    );
-  }, [chosen, isNeeded]);
 }

@@ -7,7 +7,7 @@ import { connection, heardAtMs } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { waitingCount } from '../state/waiting.ts';
 import { CallError } from '../worker/call-error.ts';
-import { language, loadWords, sectionOf, t } from '../words/translate.ts';
+import { language, t } from '../words/translate.ts';
 import { ALL_ROUTES } from './all-routes.ts';
 import { path } from './location.ts';
 import { matchRoute } from './match.ts';
@@ -65,10 +65,8 @@ function useLoaded(route: Route | undefined): Loaded {
   useEffect(() => {
     if (route === undefined) return;
     let isCurrent = true;
-    const section = route.section ?? sectionOf(route.title);
-    const sections = [...(section === undefined ? [] : [section]), ...(route.words ?? [])];
-    Promise.all([route.page(), loadWords(sections)]).then(
-      ([{ Page }]) => {
+    route.page().then(
+      ({ Page }) => {
         if (!isCurrent) return;
         setFailed(undefined);
         // Before the page is shown: it may know a better name for itself.

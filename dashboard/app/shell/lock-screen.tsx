@@ -1,4 +1,4 @@
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Button, Data } from '../design/index.ts';
 import { UnlockForm } from '../pages/public/unlock-form.tsx';
 import { arrive } from '../pages/public/arrival.ts';
@@ -6,7 +6,7 @@ import { navigate } from '../router/location.ts';
 import { session } from '../state/session.ts';
 import { call } from '../worker/call.ts';
 import type { LockReason } from '../worker/messages.ts';
-import { loadWords, t } from '../words/translate.ts';
+import { t } from '../words/translate.ts';
 
 /**
  * Lies over the blurred page; nothing behind it can be reached. Who unlocks goes on where she was; somebody else
@@ -14,18 +14,10 @@ import { loadWords, t } from '../words/translate.ts';
  */
 export function LockScreen({ name, reason }: { name: string; reason: LockReason }) {
   const box = useRef<HTMLDialogElement>(null);
-  const heading = useRef<HTMLHeadingElement>(null);
-  const [isReady, setReady] = useState(false);
   // Never on the way out: who comes back and types at once, without looking, would sign out with the first space.
   useLayoutEffect(() => {
     box.current?.showModal();
-    heading.current?.focus();
-  }, []);
-  useLayoutEffect(() => {
-    if (isReady && document.activeElement === heading.current) box.current?.querySelector('input')?.focus();
-  }, [isReady]);
-  useEffect(() => {
-    void loadWords(['public-start']).then(() => setReady(true));
+    box.current?.querySelector('input')?.focus();
   }, []);
   const leave = (): void => {
     void call('account.sign-out', undefined).catch(() => undefined);
@@ -39,23 +31,19 @@ export function LockScreen({ name, reason }: { name: string; reason: LockReason 
       aria-labelledby="locked-title"
       onCancel={(event) => event.preventDefault()}
     >
-      <h2 id="locked-title" ref={heading} tabIndex={-1}>
-        {t('shell.locked.title')}
-      </h2>
+      <h2 id="locked-title">{t('shell.locked.title')}</h2>
       {name === '' ? null : (
         <p>
           <Data>{name}</Data>
         </p>
       )}
       <p>{t(`shell.locked.${reason}`)}</p>
-      {isReady ? (
-        <UnlockForm
-          submitLabel={t('shell.locked.action')}
-          onEntry={(entry) => {
-            if (entry.kind === 'in' && entry.person.name !== name) arrive(entry);
-          }}
-        />
-      ) : null}
+      <UnlockForm
+        submitLabel={t('shell.locked.action')}
+        onEntry={(entry) => {
+          if (entry.kind === 'in' && entry.person.name !== name) arrive(entry);
+        }}
+      />
       <Button kind="quiet" onClick={leave}>
         {t('shell.sign-out')}
       </Button>

@@ -1,21 +1,14 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { Button, CommitLine, Failure, Notice, Time } from '../design/index.ts';
 import { useAction } from '../state/use-action.ts';
 import { useCall } from '../state/use-call.ts';
-import { language, loadWords, t } from '../words/translate.ts';
+import { t } from '../words/translate.ts';
 
 /** Somebody is getting this account for new keys: whoever is signed in with the old ones is told, and can stop it. */
 export function RecoveryWarning({ person }: { person: string }) {
   const state = useCall('account.recovery-now', undefined);
   const stop = useAction('account.stop-recovery');
   const [height, setHeight] = useState<number>();
-  const [hasWords, setHasWords] = useState(false);
-  const chosen = language.value;
-  const isWarned = state.kind === 'ready' && state.value !== null;
-  useEffect(() => {
-    // Few are ever warned: its words come with the warning.
-    if (isWarned) void loadWords(['account']).then(() => setHasWords(true));
-  }, [isWarned, chosen]);
   if (height !== undefined) {
     return (
       <Notice tone="good" title={t('account.taken.stopped')}>
@@ -24,7 +17,7 @@ export function RecoveryWarning({ person }: { person: string }) {
       </Notice>
     );
   }
-  if (state.kind !== 'ready' || state.value === null || !hasWords) return null;
+  if (state.kind !== 'ready' || state.value === null) return null;
   const run = async (): Promise<void> => {
     const done = await stop.run({ person });
     if (done !== undefined) setHeight(done.height);

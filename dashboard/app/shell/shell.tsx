@@ -1,9 +1,9 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { RouterView } from '../router/view.tsx';
 import { followNetwork, refollowNetwork } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { call, isAsking } from '../worker/call.ts';
-import { language, loadWords, t } from '../words/translate.ts';
+import { t } from '../words/translate.ts';
 import { Away } from './away.tsx';
 import { Footer } from './footer.tsx';
 import { watchIdleness } from './idle.ts';
@@ -14,6 +14,7 @@ import { NetworkBanner } from './network-banner.tsx';
 import { PendingLines } from './pending-lines.tsx';
 import { RecoveryWarning } from './recovery-warning.tsx';
 import { watchPrinting } from './print-report.ts';
+import { followWaiting } from '../state/follow-waiting.ts';
 
 /** The first page goes before the counts of the menu, for so many looks at most: with 200 patients they would hold it up for seconds. */
 const LOOK_MS = 250;
@@ -47,8 +48,6 @@ function usePersonCount(): number {
 export function Shell() {
   const now = session.value;
   const role = now.kind === 'signed-in' ? now.person.role : undefined;
-  const [menuRole, setMenuRole] = useState<typeof role>();
-  const chosen = language.value;
   const personCount = usePersonCount();
   useEffect(() => {
     followNetwork(endSession);
@@ -64,15 +63,10 @@ export function Shell() {
       quiet = isAsking() ? 0 : quiet + 1;
       if (quiet < QUIET_LOOKS && ++looks < LOOKS_MAX) return;
       clearInterval(timer);
-      void import('../state/follow-waiting.ts').then(({ followWaiting }) => followWaiting());
+      followWaiting();
     }, LOOK_MS);
     return () => clearInterval(timer);
   }, [person]);
-  useEffect(() => {
-    // The menu speaks with the words of the role, which come when the role is known.
-    if (role === undefined) setMenuRole(undefined);
-    else void loadWords([role === 'patient' ? 'patient-home' : role]).then(() => setMenuRole(role));
-  }, [role, chosen]);
   const isLocked = now.kind === 'locked';
   const isActive = now.kind === 'signed-in' && now.person.state === 'active';
   return (
@@ -83,13 +77,11 @@ export function Shell() {
       <div class={isLocked ? 'app is-locked' : 'app'} inert={isLocked}>
         <Masthead />
         <NetworkBanner />
-        <div class={menuRole === undefined ? 'frame' : 'frame has-menu'}>
-          {menuRole === undefined ? null : <Navigation role={menuRole} isActive={isActive} />}
+        <div class={role === undefined ? 'frame' : 'frame has-menu'}>
+          {role === undefined ? null : <Navigation role={role} isActive={isActive} />}
           <main id="content" tabIndex={-1}>
-            {menuRole !== undefined && isActive ? (
-              <RecoveryWarning key={person} person={now.person.id} />
-            ) : null}
-            {menuRole === 'doctor' && isActive ? <PendingLines key={person} /> : null}
+            {role !== undefined && isActive ? <RecoveryWarning key={person} person={now.person.id} /> : null}
+            {role === 'doctor' && isActive ? <PendingLines key={person} /> : null}
             <Away />
             {/* What a closed account had on its page goes with it; a lock alone leaves the work where it was. */}
             {isLocked && now.reason === 'closed' ? null : <RouterView key={personCount} />}

@@ -2,6 +2,7 @@ import { call } from '../worker/call.ts';
 import { advised, blocks } from './network.ts';
 import { session } from './session.ts';
 import { news, NOTIFY, waiting } from './waiting.ts';
+import { notify } from './notify.ts';
 
 /** Blocks that come together are looked at together. */
 const CALM_MS = 2_000;
@@ -28,8 +29,7 @@ export async function count(): Promise<void> {
   waiting.value = found;
   if (isFirst) return;
   news.value += 1;
-  if (Object.entries(found).some(([page, many]) => many > (before[page] ?? 0)))
-    void import('./notify.ts').then(({ notify }) => notify());
+  if (Object.entries(found).some(([page, many]) => many > (before[page] ?? 0))) notify();
 }
 
 let timer = 0;

@@ -1,8 +1,6 @@
 import type { words as en } from './en.ts';
 import type { Translation } from './words.ts';
 
-export { manner } from './arabic/manner.ts';
-
 /** Kept in the order of en.ts; the compiler says which key is missing. */
 export const words: Translation<typeof en> = {
   'shell.name': 'PHR Mesh',

@@ -1,4 +1,4 @@
-/** What the shell and the components say; the words of a page come with the page. */
+/** Texts of the shell and of the shared components. */
 export const words = {
   'shell.name': 'PHR Mesh',
   'shell.skip': 'Skip to the content',

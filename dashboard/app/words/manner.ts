@@ -1,4 +1,4 @@
-import { arabicManner, language } from './translate.ts';
+import { translation } from './translate.ts';
 import type { Manner } from './words.ts';
 
 const same = <T>(written: T): T => written;
@@ -11,7 +11,7 @@ const AS_WRITTEN: Manner = {
 };
 
 /** That of the language of the page. */
-export const manner = (): Manner => (language.value === 'ar' ? arabicManner : undefined) ?? AS_WRITTEN;
+export const manner = (): Manner => translation()?.manner ?? AS_WRITTEN;
 
 /** Whatever is joined for a person to read is joined here: else Latin pieces of an Arabic line change places. */
 export const listText: Manner['list'] = (pieces, between) => manner().list(pieces, between);

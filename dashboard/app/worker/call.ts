@@ -46,9 +46,13 @@ export function call<N extends CallName>(
 
 export const isAsking = (): boolean => waiting.size > 0;
 
+/** Starts the worker unless it is running. The first call does this too, but then has to wait for the script. */
+export function startWorker(): Worker {
+  return (worker ??= start());
+}
+
 function send(message: ToWorker): void {
-  worker ??= start();
-  worker.postMessage(message);
+  startWorker().postMessage(message);
 }
 
 function start(): Worker {

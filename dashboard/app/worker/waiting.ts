@@ -4,6 +4,10 @@ import type { WorkerContext } from './context.ts';
 import { EMERGENCIES_LOOKED_AT, emergenciesFor } from './emergencies.ts';
 import { beingRecovered } from './recovering.ts';
 import { openRequests } from './request.ts';
+import { assignmentsOf } from './doctor/ward.ts';
+import { unreadMessages } from './contact/unread.ts';
+import { adviceThreads, unreadIn } from './contact/advice.ts';
+import { newShares } from './doctor/new-shares.ts';
 
 /** How much waits for who is no patient, by the page where it is. */
 export async function countForProfessional(context: WorkerContext): Promise<Record<string, number>> {
@@ -23,7 +27,7 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
   const { signedIn, signal } = context;
   const [requests, unread, shares, recovered] = await Promise.all([
     openRequests(signedIn().client, { signal }),
-    import('./contact/unread.ts').then(({ unreadMessages }) => unreadMessages(context)),
+    unreadMessages(context),
     underShares(context),
     recoveredInCare(context),
   ]);
@@ -37,18 +41,13 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
 
 /** Patients of hers whose account is getting new keys. */
 async function recoveredInCare(context: WorkerContext): Promise<number> {
-  const hers = await (await import('./doctor/ward.ts')).assignmentsOf(context);
+  const hers = await assignmentsOf(context);
   const patients = hers.flatMap(({ status, patient }) => (status === 'active' ? [patient] : []));
   return (await beingRecovered(context.signedIn().client, patients, { signal: context.signal })).size;
 }
 
 /** Shares that are new to her, and what was written under those that she has or gave. */
 async function underShares(context: WorkerContext): Promise<Record<string, number>> {
-  const [{ adviceThreads, unreadIn }, { newShares }, { assignmentsOf }] = await Promise.all([
-    import('./contact/advice.ts'),
-    import('./doctor/new-shares.ts'),
-    import('./doctor/ward.ts'),
-  ]);
   const [threads, fresh] = await Promise.all([adviceThreads(context), newShares(context)]);
   const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);
   // Her list has the shares of those of whom she is in charge now: another could never be read.

@@ -1,6 +1,6 @@
 import './jitless.ts';
 import { AccountState } from './account/state.ts';
-import { CALL_MAPS } from './calls.ts';
+import { HANDLERS } from './calls.ts';
 import type { WorkerContext } from './context.ts';
 import type { FromWorker, ToWorker } from './messages.ts';
 import { wireErrorOf } from './wire-error.ts';
@@ -40,8 +40,7 @@ async function answer(id: number, name: string, input: unknown): Promise<void> {
     part: (output) => scope.postMessage({ kind: 'part', id, output }),
   };
   try {
-    const load = CALL_MAPS[name.split('.')[0] ?? ''];
-    const handler = (await load?.())?.[name];
+    const handler = HANDLERS.get(name);
     if (handler === undefined) throw new TypeError('unknown call');
     scope.postMessage({ kind: 'done', id, output: await handler(context, input as never) });
   } catch (error) {

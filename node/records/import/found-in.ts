@@ -1,3 +1,4 @@
+import { foundInEcg } from './apple-ecg.ts';
 import { foundInExport } from './apple-health.ts';
 import { foundInRows } from './csv-vitals.ts';
 import type { TableOptions } from './csv-vitals.ts';
@@ -63,6 +64,6 @@ export async function* foundIn(
     case 'cda':
       return yield* (await import('./cda.ts')).foundInCda(source, options.subject, reading);
     case 'ecg':
-      return yield* (await import('./apple-ecg.ts')).foundInEcg(source, options.subject, reading);
+      return yield* foundInEcg(source, options.subject, reading);
   }
 }

@@ -5,7 +5,7 @@ import { runCli } from '#node/cli';
 import { createClient } from '#node/client';
 import type { PhrClient } from '#node/client';
 import { createNativeBackend } from '#crypto/native';
-import { CALL_MAPS } from '../../../dashboard/app/worker/calls.ts';
+import { HANDLERS } from '../../../dashboard/app/worker/calls.ts';
 import { contextOf } from '../../bench/worker-context.ts';
 import { personal } from './fake-wire.ts';
 
@@ -65,8 +65,7 @@ async function open({ call, input, session: begun }: PageTask): Promise<unknown>
     session = { client: createClient({ ...begun, backend, keys }), role: begun.role };
     await session.client.signIn();
   }
-  const calls = await CALL_MAPS[call.split('.')[0]!]!();
-  return await calls[call]!(contextOf(session!.client, session!.role), input as never);
+  return await HANDLERS.get(call)!(contextOf(session!.client, session!.role), input as never);
 }
 
 async function run(words: string[], cwd: string): Promise<void> {

@@ -8,7 +8,7 @@ import { readAuditCount, readNextSequence } from '#consensus/ledger';
 import { CHAIN_BLOCKS_MAX, verifyAudit } from '#node/client';
 import { dataLayout } from '#node/config';
 import { openJournal } from '#storage';
-import { CALL_MAPS } from '../../../dashboard/app/worker/calls.ts';
+import { HANDLERS } from '../../../dashboard/app/worker/calls.ts';
 import { phrCommandLine } from '../../../node/cli/phr.ts';
 import { FIRST_PAGES } from '../../bench/first-pages.ts';
 import { browser, contextOf } from '../../bench/worker-context.ts';
@@ -248,14 +248,13 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
   );
 });
 
-test('every call of a page and every command has a ceiling, or a reason why not', async () => {
-  const maps = await Promise.all(Object.values(CALL_MAPS).map((load) => load()));
+test('every call of a page and every command has a ceiling, or a reason why not', () => {
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
   const named = new Set([
     ...[...PAGES, ...FULL_PAGES, ...WRITES].map(([, call]) => call),
     ...[...COMMANDS, ...FULL_COMMANDS, ...WRITING_COMMANDS].map(([, words]) => words.split(' ')[0]),
     ...Object.values(UNMEASURED).flatMap((names) => names.split(/\s+/)),
   ]);
-  const all = [...maps.flatMap((calls) => Object.keys(calls)), ...commands.map(({ name }) => name)];
+  const all = [...HANDLERS.keys(), ...commands.map(({ name }) => name)];
   expect(all.filter((name) => !named.has(name) && !named.has(name.replace(/\..*/, '.*')))).toEqual([]);
 });

@@ -38,14 +38,14 @@ const PAGES: Readonly<Record<string, Page>> = {
     home: 0,
     requestsMax: 5,
     kilobytesMax: 20,
-    open: (context) => patientCalls['patient.recipients'](context, undefined),
+    open: (context) => patientCalls['patient.recipients'](context),
   },
   'doctor: home': {
     who: 'bob',
     home: 1,
     requestsMax: 18,
     kilobytesMax: 220,
-    open: (context) => doctorCalls['doctor.home'](context, undefined),
+    open: (context) => doctorCalls['doctor.home'](context),
   },
   'doctor: emergencies': {
     who: 'bob',

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { MEASURED, newestPhrase, unitName } from '#node/records';
 import type { Phrase } from '#node/records';
 import { MEASURES } from '../../../dashboard/app/pages/patient/reading-check.ts';
@@ -6,14 +6,17 @@ import { minuteText } from '../../../dashboard/app/words/dates.ts';
 import { said } from '../../../dashboard/app/words/reading/said.ts';
 import { sizeText } from '../../../dashboard/app/words/sizes.ts';
 import { listText, manner } from '../../../dashboard/app/words/manner.ts';
-import { language, loaded, loadWords } from '../../../dashboard/app/words/translate.ts';
+import { chooseLanguage, language } from '../../../dashboard/app/words/translate.ts';
 import { quantityText, ratioText, unitText } from '../../../node/records/reading/value.ts';
 import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
 import { LABORATORY } from '../../../scripts/devnet/scenario/clinic-profiles.ts';
+import { words as arabic } from '../../../dashboard/app/words/catalogue-ar.ts';
 
 beforeAll(async () => {
-  language.value = 'ar';
-  await loadWords(['reading', 'patient']);
+  vi.stubGlobal('document', { documentElement: {} });
+  vi.stubGlobal('localStorage', { setItem: () => undefined });
+  await chooseLanguage('ar');
+  vi.unstubAllGlobals();
 });
 afterAll(() => {
   language.value = 'en';
@@ -126,7 +129,7 @@ describe('an Arabic line', () => {
   });
 
   it('tells what somebody did by a noun behind the name: a verb before it would say a sex', () => {
-    const acts = [...loaded.ar]
+    const acts = Object.entries(arabic)
       .filter(([key]) => /^patient\.(act\.|accesses\.refused\.line)/.test(key))
       .flatMap(([, message]) => (typeof message === 'string' ? [message] : Object.values(message)));
     expect(acts.length).toBeGreaterThan(40);

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
 import { ensureBuilt, inputsHash, isFresh } from '../../../dashboard/build.ts';
-import { LoadPath } from './load-path.ts';
+import { LoadPath, START_SOURCES, WORKER } from './load-path.ts';
 import { assertNoCycle } from '../../../dashboard/build-chunks.ts';
 
 const directories: string[] = [];
@@ -58,11 +58,12 @@ describe('the build', () => {
     ]);
   });
 
-  it('keeps with the page what waits for a node that has too much to do', async () => {
+  it('puts the start page and the worker into the offline shell', async () => {
     await ensureBuilt();
     const worker = new URL('../../../dashboard/dist/service-worker.js', import.meta.url);
-    const [patience] = new LoadPath().filesFor(['node/client/wire/patience.ts']);
-    expect(readFileSync(worker, 'utf8')).toContain(`/${patience}`);
+    const shell = readFileSync(worker, 'utf8');
+    const needed = [...new LoadPath().filesFor([...START_SOURCES, WORKER])];
+    expect(needed.filter((name) => !shell.includes(`/${name}`))).toEqual([]);
   });
 });
 

@@ -2,12 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { CALL_MAPS } from '../../../dashboard/app/worker/calls.ts';
+import { HANDLERS } from '../../../dashboard/app/worker/calls.ts';
 import type { CallName, OutputOf } from '../../../dashboard/app/worker/calls.ts';
-import { words as arabicShell } from '../../../dashboard/app/words/ar.ts';
-import { words as englishShell } from '../../../dashboard/app/words/en.ts';
-import { SECTIONS } from '../../../dashboard/app/words/loaders.ts';
-import { sectionOf } from '../../../dashboard/app/words/translate.ts';
+import { words as arabic } from '../../../dashboard/app/words/catalogue-ar.ts';
+import { words as english } from '../../../dashboard/app/words/catalogue-en.ts';
 import type { Message } from '../../../dashboard/app/words/words.ts';
 
 const APP = fileURLToPath(new URL('../../../dashboard/app/', import.meta.url));
@@ -132,35 +130,26 @@ const setOff = new Set(
 );
 /** What only asks, opens, or wipes keys, though a button sets it off. */
 const READING =
-  /^(?:account\.(?:place|agreed|passkey-salt|prepare|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|draft\.(?:load|count)|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
+  /^(?:account\.(?:place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|draft\.(?:load|count)|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
 
 /** Words that speak of an agreement of the network. */
 const CLAIM = /agreed|block|\{height\}|كتلة|اتفقت/i;
 
-async function messageOf(key: string, tag: 'en' | 'ar'): Promise<Message | undefined> {
-  const section = sectionOf(key);
-  const words: Record<string, Message> =
-    section === undefined
-      ? tag === 'en'
-        ? englishShell
-        : arabicShell
-      : (await SECTIONS[section][tag]()).words;
+function messageOf(key: string, tag: 'en' | 'ar'): Message | undefined {
+  const words: Record<string, Message> = tag === 'en' ? english : arabic;
   return words[key];
 }
 
 describe('a form that writes', () => {
-  it('is in the table: nothing that a page sets off is of neither kind', async () => {
-    const handlers = new Set(
-      (await Promise.all(Object.values(CALL_MAPS).map((load) => load()))).flatMap(Object.keys),
-    );
-    expect([...setOff].filter((name) => !handlers.has(name))).toEqual([]);
+  it('is in the table: nothing that a page sets off is of neither kind', () => {
+    expect([...setOff].filter((name) => !HANDLERS.has(name))).toEqual([]);
     expect(setOff.size).toBeGreaterThan(45);
     const named = new Set<string>([...Object.keys(FORMS), ...NO_FORMS]);
     expect([...setOff].filter((name) => !named.has(name) && !READING.test(name)).toSorted()).toEqual([]);
-    expect([...named].filter((name) => READING.test(name) || !handlers.has(name))).toEqual([]);
+    expect([...named].filter((name) => READING.test(name) || !HANDLERS.has(name))).toEqual([]);
   });
 
-  it.each(Object.entries(FORMS))('%s says how far it has come: %j', async (_, [file, says]) => {
+  it.each(Object.entries(FORMS))('%s says how far it has come: %j', (_, [file, says]) => {
     const text = source(file);
     const [kind, rest = ''] = says.split(':');
     if (kind === 'list') {
@@ -175,7 +164,7 @@ describe('a form that writes', () => {
     if (kind === 'node' || kind === 'here') {
       expect(text).toContain(`t('${rest}'`);
       for (const tag of ['en', 'ar'] as const) {
-        const message = await messageOf(rest, tag);
+        const message = messageOf(rest, tag);
         expect(message, `${rest} in ${tag}`).toBeTypeOf('string');
         expect(message, `${rest} in ${tag}`).not.toMatch(CLAIM);
       }
@@ -187,8 +176,8 @@ describe('a form that writes', () => {
 
   it('would be found out: words that speak of an agreement are known in both languages', async () => {
     for (const tag of ['en', 'ar'] as const) {
-      expect(await messageOf('design.proof.details', tag)).toMatch(CLAIM);
-      expect(await messageOf('design.commit.agreed', tag)).toMatch(CLAIM);
+      expect(messageOf('design.proof.details', tag)).toMatch(CLAIM);
+      expect(messageOf('design.commit.agreed', tag)).toMatch(CLAIM);
     }
   });
 });

@@ -29,8 +29,8 @@ const read = (context: WorkerContext, person: string, count = 50) =>
 const send = (context: WorkerContext, person: string, text: string, answers = '') =>
   contactCalls['contact.send'](context, { person, text, answers });
 const waiting = async (): Promise<(number | undefined)[]> => [
-  (await patientCalls['patient.waiting'](maria, undefined))['/patient/messages'],
-  (await doctorCalls['doctor.waiting'](alice, undefined))['/doctor/messages'],
+  (await patientCalls['patient.waiting'](maria))['/patient/messages'],
+  (await doctorCalls['doctor.waiting'](alice))['/doctor/messages'],
 ];
 
 beforeAll(async () => {
@@ -63,9 +63,7 @@ describe('messages between a patient and her doctor', () => {
     expect([messages.map(({ isOwn }) => isOwn), isOpen]).toEqual([[true, false], true]);
     await contactCalls['contact.mark-read'](maria, { person: doctor, height });
     expect(await waiting()).toEqual([0, 0]);
-    expect(await contactCalls['contact.people'](alice, undefined)).toMatchObject([
-      { id: patient, unread: 0 },
-    ]);
+    expect(await contactCalls['contact.people'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
   });
 
   it('are records of the patient: all who look after her read them, find them by a word, and nobody else does', async () => {

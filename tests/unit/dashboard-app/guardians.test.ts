@@ -38,8 +38,7 @@ const propose = async () =>
     ...pair(),
     untilMs: clinic.network.timeMs + 90 * DAY_MS,
   });
-const viewOf = async (who: WorkerContext | undefined) =>
-  await patientCalls['patient.guardians'](of(who), undefined);
+const viewOf = async (who: WorkerContext | undefined) => await patientCalls['patient.guardians'](of(who));
 const open = async () => await recordCalls['record.list'](of(gwen), { patient, count: 60 });
 const newest = async () => await recordCalls['record.newest'](of(gwen), { patient, count: 60 });
 
@@ -77,7 +76,7 @@ describe('a guardian on the pages', () => {
     // Who can not decide alone can not give keys either: her doctor sees it, and does.
     const alice = { ...contextOf(clinic.alice), part: () => undefined };
     const waiting = async () =>
-      (await doctorCalls['doctor.patients'](alice, undefined)).map((one) => one.isGuardianSealedOut);
+      (await doctorCalls['doctor.patients'](alice)).map((one) => one.isGuardianSealedOut);
     expect(await waiting()).toEqual([true]);
     await doctorCalls['doctor.seal-again'](alice, { patient });
     expect(await waiting()).toEqual([false]);
@@ -97,7 +96,7 @@ describe('a guardian on the pages', () => {
     expect(await failure(newest())).toBe('no-access');
     // He still has what was sealed to him: the page says so, until there are new keys.
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'newest' }]);
-    await patientCalls['patient.seal-guardians'](of(maria), undefined);
+    await patientCalls['patient.seal-guardians'](of(maria));
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'older' }]);
   });
 

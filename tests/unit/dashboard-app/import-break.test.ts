@@ -156,9 +156,9 @@ it('a file of somebody else leaves her name and allergy to her doctor, and is ta
   expect([ids.length, banner.name]).toEqual([2, 'KELLER, Maria']);
   expect(JSON.stringify(banner.allergies)).toContain('Penicillin');
 
-  const last = await patientCalls['patient.last-import'](context, undefined);
+  const last = await patientCalls['patient.last-import'](context);
   expect(last).toMatchObject({ name: 'nils.json', ids });
   await patientCalls['patient.undo-import'](context, last!);
-  expect(await patientCalls['patient.last-import'](context, undefined)).toBeNull();
+  expect(await patientCalls['patient.last-import'](context)).toBeNull();
   expect((await patientCalls['patient.import'](context, input)).taken).toBe(2);
 });

@@ -118,7 +118,7 @@ async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
     progress: () => undefined,
     part: (view: DoctorHome) => views.push(view),
   } as unknown as WorkerContext;
-  views.push(await doctorCalls['doctor.home'](context, undefined));
+  views.push(await doctorCalls['doctor.home'](context));
   return views;
 }
 

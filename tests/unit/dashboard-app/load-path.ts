@@ -3,69 +3,22 @@ import { brotliCompressSync } from 'node:zlib';
 import type { Chunks } from '../../../dashboard/build-chunks.ts';
 import { DIST, loadAssets } from '../../../dashboard/assets.ts';
 
-const KIB = 1024;
-/** Until the patient's home stands, a sign-in with it. */
-export const HOME_BYTES_MAX = 122 * KIB;
-/** And with what reads a record of any type, which comes when the home page stands. */
-export const RECORD_BYTES_MAX = 162 * KIB;
+/**
+ * The one load budget: Brotli bytes that a new browser loads until a signed-in patient sees her home page, worker included.
+ * It is about 20 % above the figure in docs/BENCHMARKS.md, to catch a heavy feature that is imported statically by mistake.
+ */
+export const HOME_BYTES_MAX = 350_000;
 
-/** What each step asks for, by source: the bundler's own list says in which script it ended up. */
-export const STEPS = {
-  first: ['dashboard/app/main.tsx', 'dashboard/app/worker/worker.ts'],
-  start: ['dashboard/app/pages/public/start.tsx', 'dashboard/app/pages/public/words/en-start.ts'],
-  /** The form of an application, which asks the worker at whom one applies. */
-  apply: [
-    'dashboard/app/pages/public/register-patient.tsx',
-    'dashboard/app/pages/public/words/en.ts',
-    'dashboard/app/worker/account/calls.ts',
-  ],
-  signIn: [
-    'dashboard/app/worker/account/calls.ts',
-    'dashboard/app/worker/account/entry.ts',
-    // What a reload goes on with.
-    'dashboard/app/worker/account/kept-account.ts',
-    'node_modules/@noble/hashes/argon2.js',
-    // Who belongs to the network is read at every sign-in.
-    'node/client/institutions/roster.ts',
-    // Another institution takes part in every passphrase.
-    'node/client/account/hardening.ts',
-    'crypto/hardening.ts',
-  ],
-  patientHome: [
-    'dashboard/app/pages/patient/home.tsx',
-    'dashboard/app/pages/patient/words/en-home.ts',
-    'dashboard/app/words/clinical/en-home.ts',
-    // Whether somebody recovers the account is asked at every sign-in.
-    'dashboard/app/worker/account/recovery-now.ts',
-    'dashboard/app/worker/patient/calls.ts',
-    'dashboard/app/worker/patient/home.ts',
-    'node/client/audit/audit.ts',
-    'node/client/sharing/care.ts',
-    'node/client/sharing/sharing.ts',
-  ],
-  /** What the record says, which comes when the home page stands. */
-  homeRecord: [
-    'dashboard/app/pages/patient/home-record.tsx',
-    'dashboard/app/words/reading/en.ts',
-    'dashboard/app/worker/record/calls.ts',
-    'dashboard/app/worker/record/holds.ts',
-    'dashboard/app/worker/contact/calls.ts',
-    'dashboard/app/worker/contact/appointments.ts',
-    'dashboard/app/worker/self.ts',
-    'node/client/records/opening.ts',
-    'node/client/records/records.ts',
-    'node/client/keyring/keyring.ts',
-    // What counts in the menu.
-    'dashboard/app/state/follow-waiting.ts',
-    'dashboard/app/worker/contact/unread.ts',
-    'dashboard/app/worker/contact/advice.ts',
-    'node/client/sharing/advice.ts',
-  ],
-  /** And what looks for records. */
-  search: ['node/client/search/search-device.ts'],
-  /** With the first that is there: the platform's own curves, where it has them. */
-  anchors: ['crypto/backend/platform-capsule.ts'],
-} as const;
+export const WORKER = 'dashboard/app/worker/worker.ts';
+/** Entry points that the start page needs. */
+export const START_SOURCES = ['dashboard/app/main.tsx', 'dashboard/app/pages/public/start.tsx'];
+/** Entry points that a passphrase sign-in and the patient's home page need, the start page included. */
+export const HOME_SOURCES = [
+  ...START_SOURCES,
+  WORKER,
+  'node_modules/@noble/hashes/argon2.js',
+  'dashboard/app/pages/patient/home.tsx',
+];
 
 /** The scripts and styles of the built app, and what a browser fetches of them. */
 export class LoadPath {

@@ -41,7 +41,7 @@ beforeEach(async () => {
   await clients[0]!.people.approve(pia.keys.id);
 });
 
-const viewOf = () => patientCalls['patient.institution'](her, undefined);
+const viewOf = () => patientCalls['patient.institution'](her);
 const ask = () => patientCalls['patient.move'](her, { home: south2(), profile: PROFILE });
 
 it('the office is told of a patient who was approved without the tags of her identity', async () => {
@@ -87,10 +87,10 @@ describe("a patient's move on the pages", () => {
     expect(await failure(administratorCalls['administrator.receive'](south, { id, identifiers: [] }))).toBe(
       'window-open',
     );
-    await patientCalls['patient.stay'](her, undefined);
+    await patientCalls['patient.stay'](her);
     expect((await viewOf()).wish).toBeNull();
     expect((await administratorCalls['administrator.moves'](south)).coming).toEqual([]);
-    expect(await failure(patientCalls['patient.stay'](her, undefined))).toBe('move-unknown');
+    expect(await failure(patientCalls['patient.stay'](her))).toBe('move-unknown');
   });
 
   it('ends with her in the list of the new institution, where her identity is found from then on', async () => {

@@ -162,7 +162,7 @@ describe('the list of a long life on a new device', () => {
     const names = async () => {
       const { context, seen, answers } = newDevice(alice, 'doctor');
       seen.resolve();
-      const [line] = await doctorCalls['doctor.patients'](context, undefined);
+      const [line] = await doctorCalls['doctor.patients'](context);
       return [line?.person.name, answers()];
     };
     const [name, read] = await names();

@@ -292,7 +292,7 @@ describe('the study of a request', () => {
       message: asked.message,
     });
     const { grant } = await patientCalls['patient.share'](patient, {
-      ...sharedWith(await patientCalls['patient.recipients'](patient, undefined), toHex(rita.keys.id)),
+      ...sharedWith(await patientCalls['patient.recipients'](patient), toHex(rita.keys.id)),
       categories: ['vital-signs'],
       months: ['2026-11'],
       expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,
@@ -304,7 +304,7 @@ describe('the study of a request', () => {
       ...study,
       shared: [{ grant }],
     });
-    const shares = await patientCalls['patient.grants'](patient, undefined);
+    const shares = await patientCalls['patient.grants'](patient);
     expect(shares.find(({ id }) => id === grant)).toMatchObject({ study, purpose: 'HRESCH' });
   });
 

@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { checkReading } from '../../../dashboard/app/pages/patient/reading-check.ts';
 import { compartmentsIn, defaultShare, monthsIn } from '../../../dashboard/app/pages/parts/share-range.ts';
 import { DIASTOLIC, SYSTOLIC } from '#node/records';
@@ -7,10 +7,7 @@ import { bandsOf, partOf } from '../../../dashboard/app/design/plot-bands.ts';
 import { extremesOf } from '../../../dashboard/app/design/extremes.ts';
 import { axisOf, withGaps } from '../../../dashboard/app/design/plot-series.ts';
 import { plotsOf } from '../../../dashboard/app/worker/record/series.ts';
-import { loadWords } from '../../../dashboard/app/words/translate.ts';
 import { localNow, typedNumber, withZone } from '../../../dashboard/app/pages/parts/typed-values.ts';
-
-beforeAll(() => loadWords(['patient', 'clinical']));
 
 const nowMs = Date.UTC(2026, 10, 22, 12);
 

@@ -1,12 +1,10 @@
-import { beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { timePhrase } from '../../../node/records/reading/line.ts';
 import { headText } from '../../../dashboard/app/pages/parts/read-line.tsx';
 import { exactMonthsText, periodText } from '../../../dashboard/app/pages/parts/share-period.ts';
 import { usualRangeOf } from '../../../dashboard/app/pages/record/usual-range.ts';
 import type { ReadView } from '../../../dashboard/app/worker/record/read.ts';
-import { loadWords, t } from '../../../dashboard/app/words/translate.ts';
-
-beforeAll(() => loadWords(['sharing', 'clinical', 'reading']));
+import { t } from '../../../dashboard/app/words/translate.ts';
 
 describe('what a share covers', () => {
   const share = { months: ['2026-11', '2026-12', 'all'], categories: ['allergy', 'laboratory'] };

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ALL_ROUTES } from '../../../dashboard/app/router/all-routes.ts';
 import { matchRoute } from '../../../dashboard/app/router/match.ts';
-import { sectionOf } from '../../../dashboard/app/words/translate.ts';
 
 describe('the routes', () => {
   it('are each found by their own path, and none hides another', () => {
@@ -11,11 +10,10 @@ describe('the routes', () => {
     }
   });
 
-  it('of a role are under its name and have their words', () => {
+  it('of a role are under its name', () => {
     const roles = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'];
-    for (const { path, role, title } of ALL_ROUTES) {
+    for (const { path, role } of ALL_ROUTES) {
       if (roles.includes(role)) expect(path.split('/')[1]).toBe(role);
-      expect(sectionOf(title), title).toBeDefined();
     }
   });
 

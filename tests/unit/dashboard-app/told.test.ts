@@ -24,11 +24,11 @@ it('her doctor and her guardian are told of a recovery of her account, and can s
   await second!.guardians.confirm(id, gwen.keys.id);
   const [doctor, guardian] = [contextOf(alice, 'doctor'), contextOf(gwen, 'patient')];
   const told = async () => [
-    (await doctorCalls['doctor.waiting'](doctor, undefined))['/doctor/patients'],
-    (await doctorCalls['doctor.patients'](doctor, undefined))[0]?.isBeingRecovered,
-    (await patientCalls['patient.waiting'](guardian, undefined))['/patient/guardians'],
-    (await patientCalls['patient.guardians'](guardian, undefined)).wards[0]?.isBeingRecovered,
-    (await doctorCalls['doctor.waiting'](contextOf(bob, 'doctor'), undefined))['/doctor/patients'],
+    (await doctorCalls['doctor.waiting'](doctor))['/doctor/patients'],
+    (await doctorCalls['doctor.patients'](doctor))[0]?.isBeingRecovered,
+    (await patientCalls['patient.waiting'](guardian))['/patient/guardians'],
+    (await patientCalls['patient.guardians'](guardian)).wards[0]?.isBeingRecovered,
+    (await doctorCalls['doctor.waiting'](contextOf(bob, 'doctor')))['/doctor/patients'],
   ];
   const next = derivePersonKeys(network.backend, sha256(utf8('an impostor')));
   const signature = signKeyChange(network.backend, maria.chainId, id, next.publicKeys, next.sign.secretKey);
@@ -48,7 +48,7 @@ it('a request that went to her doctor is in her list, and does not wait for her'
   const her = contextOf(maria, 'patient');
   const { lines } = await patientCalls['patient.requests'](her, { limit: 10 });
   expect(lines).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
-  expect((await patientCalls['patient.home'](her, undefined)).requests).toBe(0);
+  expect((await patientCalls['patient.home'](her)).requests).toBe(0);
   // Her doctor has it in sight while she answers.
   const asked = await patientCalls['patient.request'](contextOf(alice, 'doctor'), { id: lines[0]!.id });
   expect(asked.message).toBe('Allergies, please.');
@@ -59,7 +59,7 @@ it('after the patient has taken a share back, her doctor’s entries still reach
   vi.setSystemTime(network.timeMs);
   const [her, patient] = [contextOf(maria, 'patient'), maria.keys.id];
   await maria.records.upload({ patient, records: readings(2) });
-  await patientCalls['patient.emergency-in'](her, undefined);
+  await patientCalls['patient.emergency-in'](her);
   const deposit = await maria.emergencies.deposit(patient);
   const { grant } = await maria.sharing.grant({
     patient,
@@ -70,7 +70,7 @@ it('after the patient has taken a share back, her doctor’s entries still reach
     expiresAtMs: network.timeMs + 86_400_000,
   });
   await patientCalls['patient.revoke'](her, { grant: toHex(grant) });
-  await patientCalls['patient.renew-summary'](her, undefined);
+  await patientCalls['patient.renew-summary'](her);
   expect((await maria.emergencies.deposit(patient))?.height).toBeGreaterThan(deposit!.height);
   await alice.care.renewKeys(patient);
   const doctor = contextOf(alice, 'doctor');

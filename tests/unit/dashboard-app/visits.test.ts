@@ -21,6 +21,6 @@ it('home and list count the records of one visit alike, each once', async () => 
   const { lines } = await auditLines(selfOf(context), 50);
   const [visit, ...others] = visitsOf(lines.filter(isOpening));
   expect([visit?.length, recordsIn(visit!).length, others]).toEqual([2, 5, []]);
-  const { accesses } = await patientCalls['patient.home'](context, undefined);
+  const { accesses } = await patientCalls['patient.home'](context);
   expect(accesses.filter(isOpening).map(({ records }) => records)).toEqual([recordsIn(visit!)]);
 });

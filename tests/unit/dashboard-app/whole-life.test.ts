@@ -92,7 +92,7 @@ describe('allergies above a record', () => {
 
 describe('an emergency summary', () => {
   it('holds what began in any year, and is written anew when a file brings more', async () => {
-    await patientCalls['patient.emergency-in'](maria, undefined);
+    await patientCalls['patient.emergency-in'](maria);
     const before = await summary();
     expect(linesIn(before.sections)['allergies']).toEqual(['none known']);
     const input = { file: fileOf(OLD_FACTS) };
@@ -261,7 +261,7 @@ describe('a share that is too large for one grant', () => {
         message: 'Please call her.',
       });
       const bob = contextOf(clinic.bob, 'doctor');
-      const shares = async () => await doctorCalls['doctor.shared'](bob, undefined);
+      const shares = async () => await doctorCalls['doctor.shared'](bob);
       const person = { name: 'KELLER, Maria', born: '1971-03-09' };
       const categories = expect.arrayContaining(['allergy', 'condition', 'vital-signs']);
       expect(await shares()).toMatchObject([
@@ -290,7 +290,7 @@ describe('a share that is too large for one grant', () => {
       await expect(entryCalls['entry.strike'](bob, { ...page, patient })).rejects.toMatchObject({
         code: 'no-access',
       });
-      expect(await patientCalls['patient.grants'](maria, undefined)).toMatchObject([
+      expect(await patientCalls['patient.grants'](maria)).toMatchObject([
         { id: grant, months: expect.anything() },
       ]);
       await patientCalls['patient.revoke'](maria, { grant });

@@ -13,13 +13,11 @@ import {
   standingOf,
 } from '../../../dashboard/app/pages/network/condition.ts';
 import { agoText, clockText, timeText } from '../../../dashboard/app/words/dates.ts';
-import { loadWords } from '../../../dashboard/app/words/translate.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
 import { FakeServices } from './fake-services.ts';
 import { serveFake } from './harness.ts';
 
 const services = new FakeServices();
-await loadWords(['network']);
 
 describe('the condition in words', () => {
   it.each([

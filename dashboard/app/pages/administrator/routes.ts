@@ -10,12 +10,7 @@ export const administratorRoutes: Route[] = [
   page('/approvals/:id', 'administrator.decide.title', () => import('./decide.tsx')),
   page('/moves', 'administrator.moves.menu', moves, 25),
   page('/moves/:id', 'administrator.moves.menu', moves),
-  pagesOf('administrator', ['ties'])(
-    '/guardians',
-    'administrator.guardians.menu',
-    () => import('./guardians.tsx'),
-    35,
-  ),
+  page('/guardians', 'administrator.guardians.menu', () => import('./guardians.tsx'), 35),
   page(
     '/people',
     'administrator.people.title',

@@ -13,7 +13,7 @@ const ROLES = ['patient', 'doctor', 'researcher', 'auditor', 'administrator', 'd
 const isReader = (id: string): boolean =>
   session.value.kind === 'signed-in' && session.value.person.id === id;
 
-/** The name, or what can be said instead: "An administrator of north". Words: section `administrator`. */
+/** The name, or what can be said instead: "An administrator of north". */
 export function whoText({ id, name, role, home = '' }: Somebody): string {
   if (name !== '') return name;
   if (isReader(id)) return t('administrator.who.you');

@@ -1,13 +1,10 @@
 import { pagesOf } from '../../router/routes.ts';
 import type { Route } from '../../router/routes.ts';
 
-/** Words of kinds of events and of emergencies are shared with the administrator's pages. */
-const page = pagesOf('auditor', ['administrator']);
-/** Where a patient can be looked for, as doctors do. */
-const filtered = pagesOf('auditor', ['administrator', 'doctor']);
+const page = pagesOf('auditor');
 
 export const auditorRoutes: Route[] = [
-  filtered('', 'auditor.events.title', () => import('./events.tsx'), 10, 'auditor.events.menu'),
+  page('', 'auditor.events.title', () => import('./events.tsx'), 10, 'auditor.events.menu'),
   page('/activity', 'auditor.activity.title', () => import('./activity.tsx'), 15, 'auditor.activity.menu'),
   page('/chain', 'auditor.chain.title', () => import('./chain.tsx'), 20),
   page(
@@ -18,5 +15,5 @@ export const auditorRoutes: Route[] = [
     'auditor.emergencies.menu',
   ),
   page('/refusals', 'auditor.refusals.title', () => import('./refusals.tsx'), 40, 'auditor.refusals.menu'),
-  filtered('/export', 'auditor.export.title', () => import('./export.tsx'), 50),
+  page('/export', 'auditor.export.title', () => import('./export.tsx'), 50),
 ];

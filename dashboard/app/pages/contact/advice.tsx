@@ -9,6 +9,7 @@ import { Ready } from '../parts/ready.tsx';
 import { Talk } from './talk.tsx';
 import type { Said } from './talk.tsx';
 import { Outcome } from '../parts/outcome.tsx';
+import { count } from '../../state/follow-waiting.ts';
 
 /** As `ADVICE_LENGTH_MAX`. */
 const LENGTH_MAX = 4_000;
@@ -53,7 +54,7 @@ export function Advice({ grant, name, isRunning, record }: AdviceProps) {
   const newest = state.kind === 'ready' ? (state.value.notes.at(-1)?.id ?? '') : undefined;
   useEffect(() => {
     // What was fetched is read, and the count in the menu says so at once.
-    if (newest !== undefined) void import('../../state/follow-waiting.ts').then(({ count }) => count());
+    if (newest !== undefined) void count();
   }, [newest]);
   const below = (one: Said) =>
     record === undefined || one.isOwn ? null : <ToRecord patient={record} name={name} said={one} />;

@@ -11,6 +11,7 @@ import { RecordBanner } from '../record/record-banner.tsx';
 import { Ready } from '../parts/ready.tsx';
 import { MessageForm } from './message-form.tsx';
 import { Talk } from './talk.tsx';
+import { count } from '../../state/follow-waiting.ts';
 
 type Conversation = OutputOf<'contact.conversation'>;
 
@@ -74,8 +75,7 @@ function useRead(person: string, state: CallState<Conversation>): void {
     const mark = (): void => {
       if (document.hidden) return;
       void call('contact.mark-read', { person, height })
-        .then(() => import('../../state/follow-waiting.ts'))
-        .then(({ count }) => count())
+        .then(count)
         .catch(() => undefined);
     };
     mark();

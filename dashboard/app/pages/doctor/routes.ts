@@ -1,17 +1,16 @@
 import { pagesOf } from '../../router/routes.ts';
 import type { Route } from '../../router/routes.ts';
-import { entryForm, messages, nodeView, record, RECORD_WORDS, series } from '../record/routes.ts';
+import { entryForm, messages, nodeView, record, series } from '../record/routes.ts';
 
-const page = pagesOf('doctor', RECORD_WORDS);
-const written = pagesOf('doctor', [...RECORD_WORDS, 'entry']);
+const page = pagesOf('doctor');
 
 export const doctorRoutes: Route[] = [
-  pagesOf('doctor', ['clinical'])('', 'doctor.home.title', () => import('./home.tsx'), 1),
+  page('', 'doctor.home.title', () => import('./home.tsx'), 1),
   page('/patients', 'doctor.patients.title', () => import('./patients.tsx'), 2),
   page('/patients/:patient', 'doctor.patient.title', () => import('./patient.tsx')),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
   page('/patients/:patient/note', 'doctor.note.title', () => import('./note.tsx')),
-  written('/patients/:patient/records/:id', 'doctor.record.title', record),
+  page('/patients/:patient/records/:id', 'doctor.record.title', record),
   entryForm('/patients/:patient', 'doctor'),
   page('/patients/:patient/records/:id/node', 'doctor.node.title', nodeView),
   page('/patients/:patient/series/:code', 'doctor.series.title', series),
@@ -25,10 +24,5 @@ export const doctorRoutes: Route[] = [
   page('/shared/:grant', 'doctor.granted.title', () => import('./granted.tsx')),
   page('/shared/:grant/records/:id', 'doctor.record.title', record),
   page('/shared/:grant/series/:code', 'doctor.series.title', series),
-  pagesOf('doctor', [...RECORD_WORDS, 'account', 'public'])(
-    '/emergency',
-    'doctor.emergency.title',
-    () => import('./emergency.tsx'),
-    6,
-  ),
+  page('/emergency', 'doctor.emergency.title', () => import('./emergency.tsx'), 6),
 ];

@@ -8,7 +8,7 @@ const CODES = Object.keys(clinical)
   .filter((key) => key.startsWith(PREFIX))
   .map((key) => key.slice(PREFIX.length));
 
-/** Which part of a record is looked at: one category, or all, which is the empty one. Words: section `record`. */
+/** Which part of a record is looked at: one category, or all, which is the empty one. */
 export function CategoryField(props: {
   value: string;
   onChange: (value: string) => void;

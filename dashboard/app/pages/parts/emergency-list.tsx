@@ -22,7 +22,7 @@ const HOUR_MS = 3_600_000;
 
 const isUrgent = ({ phase }: Line): boolean => phase === 'waiting' || phase === 'open';
 
-/** Emergency accesses, what waits or is open first and then the newest, with what the reader may do about each. Words: section `administrator`. */
+/** Emergency accesses, what waits or is open first and then the newest, with what the reader may do about each. */
 export function EmergencyList(props: {
   lines: readonly Line[];
   action: 'administrator.emergency-act' | 'auditor.review';

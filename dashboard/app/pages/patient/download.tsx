@@ -15,7 +15,7 @@ import { t } from '../../words/translate.ts';
 export function Page() {
   const download = useAction('patient.download');
   const [made, setMade] = useState<Downloaded>();
-  const start = async (): Promise<void> => setMade(await download.run());
+  const start = async (): Promise<void> => setMade(await download.run(undefined));
   const { step } = download;
   const label =
     step?.what === 'years'

@@ -69,7 +69,7 @@ function Choice({ view, onDone }: { view: EmergencyView; onDone: () => void }) {
   const [height, setHeight] = useState<number>();
   const isOn = view.deposit !== null && !view.deposit.isTakenBack;
   const act = async (action: typeof optIn): Promise<void> => {
-    const done = await action.run();
+    const done = await action.run(undefined);
     if (done === undefined) return;
     setHeight(done.height);
     onDone();

@@ -27,7 +27,7 @@ export function EnrolDevice({ onDone }: { onDone: () => void }) {
   const [height, setHeight] = useState<number>();
   const ask = async (): Promise<void> => {
     setHeight(undefined);
-    setCode(await invite.run());
+    setCode(await invite.run(undefined));
   };
   const done = (at: number): void => {
     setCode(undefined);

@@ -112,7 +112,7 @@ function Facts({ line }: { line: Guardian | Ward }) {
 function Seal({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
   const seal = useAction('patient.seal-guardians');
   const act = async (): Promise<void> => {
-    const done = await seal.run();
+    const done = await seal.run(undefined);
     if (done !== undefined) onDone(done);
   };
   return (

@@ -1,13 +1,12 @@
 import '../record/record.css';
-import type { ComponentType } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import { Link, Loading, Notice, Page as Frame, Panel, ProofLine, Time } from '../../design/index.ts';
+import { Link, Notice, Page as Frame, Panel, ProofLine, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { isCounted, waiting } from '../../state/waiting.ts';
 import type { HomeView } from '../../worker/patient/home.ts';
-import { loadWords, t } from '../../words/translate.ts';
+import { t } from '../../words/translate.ts';
 import { actText } from './acts.ts';
 import { Ready } from '../parts/ready.tsx';
+import { HomeRecord } from './home-record.tsx';
 
 export function Page() {
   const home = useCall('patient.home', undefined);
@@ -28,7 +27,7 @@ export function Page() {
           <>
             <EmergencyNotice count={view.emergencies} />
             <Waiting view={view} />
-            <Record />
+            <HomeRecord />
             <Accesses view={view} />
             <ProofLine {...view.proof} />
           </>
@@ -47,17 +46,6 @@ export function EmergencyNotice({ count }: { count: number }) {
       </p>
     </Notice>
   );
-}
-
-/** What reads a record is as much again as this page: it is fetched when the page stands. */
-function Record() {
-  const [Part, setPart] = useState<ComponentType>();
-  useEffect(() => {
-    void Promise.all([import('./home-record.tsx'), loadWords(['reading'])]).then(([{ HomeRecord }]) =>
-      setPart(() => HomeRecord),
-    );
-  }, []);
-  return Part === undefined ? <Loading /> : <Part />;
 }
 
 function Waiting({ view }: { view: HomeView }) {

@@ -2,7 +2,7 @@ import { Data, Notice, Table } from '../../design/index.ts';
 import { unitText } from '#node/records';
 import type { ImportOverview } from '#node/records';
 import { numberText } from '../../words/dates.ts';
-import type { WordKey } from '../../words/loaders.ts';
+import type { WordKey } from '../../words/catalogue-en.ts';
 import { listText, manner } from '../../words/manner.ts';
 import { said } from '../../words/reading/said.ts';
 import { t } from '../../words/translate.ts';

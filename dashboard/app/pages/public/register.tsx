@@ -16,17 +16,15 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
-import type * as Keeper from './kept-application.ts';
+import { dropAnswers, keepAnswers, keptAnswers } from './kept-application.ts';
+import type { Beginning } from './kept-application.ts';
 import { emptyApplication, profileOf, roleOf, stepsFor } from './register-steps.tsx';
 import type { Application } from './register-steps.tsx';
+import { Registered } from './registered.tsx';
 
 export type Kind = 'patient' | 'professional';
 type Place = OutputOf<'account.place'>;
 
-/** Not needed for the first picture; a form goes on without it. */
-const keeper = <T,>(use: (answers: typeof Keeper) => T | Promise<T>) =>
-  import('./kept-application.ts').then(use).catch(() => undefined);
-const drop = (): void => void keeper(({ dropAnswers }) => dropAnswers());
 const follow = (): void => navigate('/account/application', 'replace');
 
 /** Applies for an account. Keys are made in this browser; the institution decides about the application. */
@@ -39,26 +37,24 @@ export function RegisterPage({ kind }: { kind: Kind }) {
 }
 
 /** Undefined while it is looked whether this tab has answers of before. */
-function useBeginning(kind: Kind): Keeper.Beginning | undefined {
+function useBeginning(kind: Kind): Beginning | undefined {
   const anew = { initial: emptyApplication, startAt: 0 };
   const [beginning, setBeginning] = useState(sessionStorage.length === 0 ? anew : undefined);
   useEffect(() => {
     const now = session.peek();
     // Loaded anew, or gone back to, after the application was sent.
     if (now.kind === 'signed-in' && now.person.state === 'pending') follow();
-    else if (beginning === undefined)
-      void keeper(({ keptAnswers }) => keptAnswers(kind)).then((kept) => setBeginning(kept ?? anew));
+    else if (beginning === undefined) void keptAnswers(kind).then(setBeginning, () => setBeginning(anew));
   }, []);
   return beginning;
 }
 
-function Questions({ kind, place, beginning }: { kind: Kind; place: Place; beginning: Keeper.Beginning }) {
+function Questions({ kind, place, beginning }: { kind: Kind; place: Place; beginning: Beginning }) {
   const register = useAction('account.register');
   const [done, setDone] = useState<ComponentChild>();
   const submit = async (values: Application): Promise<void> => {
     const { name, passphrase } = values;
     const profile = profileOf(values);
-    const sheet = import('./registered.tsx').catch(() => undefined);
     const made = await register.run({
       role: roleOf(kind, values),
       home: place.node,
@@ -67,11 +63,8 @@ function Questions({ kind, place, beginning }: { kind: Kind; place: Place; begin
       passphrase,
     });
     if (made === undefined) return;
-    drop();
-    const shown = await sheet;
-    // Without the sheet the next page leads to the code.
-    if (shown === undefined) follow();
-    else setDone(<shown.Registered made={made} />);
+    dropAnswers();
+    setDone(<Registered made={made} />);
   };
   if (done !== undefined) return done;
   return (
@@ -80,12 +73,12 @@ function Questions({ kind, place, beginning }: { kind: Kind; place: Place; begin
         <Steps
           steps={stepsFor(kind)}
           {...beginning}
-          onChange={(values) => void keeper(({ keepAnswers }) => keepAnswers(kind, values))}
+          onChange={(values) => keepAnswers(kind, values)}
           submitLabel={t('public.register.action')}
           isBusy={register.isRunning}
           onSubmit={(values) => void submit(values)}
           onCancel={() => {
-            drop();
+            dropAnswers();
             navigate('/');
           }}
           beforeSubmit={() => (

@@ -5,7 +5,6 @@ export const publicRoutes: Route[] = [
     path: '/',
     role: 'public',
     title: 'public.start.title',
-    section: 'public-start',
     page: () => import('./start.tsx'),
   },
   {
@@ -31,7 +30,6 @@ export const publicRoutes: Route[] = [
     path: '/recover/code',
     role: 'public',
     title: 'public.recover.code',
-    words: ['account'],
     page: () => import('./recover-code.tsx'),
   },
   {

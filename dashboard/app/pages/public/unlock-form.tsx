@@ -1,19 +1,14 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { Button, ErrorSummary, Failure, Loading, Notice, problemIf, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
-import { call } from '../../worker/call.ts';
+import { startWorker } from '../../worker/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../words/translate.ts';
 import { hasPasskeys } from '../account/passkey.ts';
 import { usePasskey } from '../account/use-passkey.ts';
 
 export type Entry = OutputOf<'account.unlock'>;
-
-/** What opening an account needs is fetched while a person types; should that fail, the sign-in says so. */
-function prepare(): void {
-  call('account.prepare', undefined).catch(() => undefined);
-}
 
 /** The way in of the form: what was typed, and what came of it. */
 function useUnlock(name: string, onEntry: (entry: Entry) => void) {
@@ -46,13 +41,15 @@ function useUnlock(name: string, onEntry: (entry: Entry) => void) {
   return { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, byPasskey };
 }
 
-/** Account name and passphrase, or a passkey. The words are those of the section `public`. */
+/** Account name and passphrase, or a passkey. */
 export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel?: string }) {
   const [name, setName] = useState('');
   const { unlock, error, passphrase, setPassphrase, problems, passkeyTrouble, entry, submit, byPasskey } =
     useUnlock(name, props.onEntry);
+  // The worker loads while the person types, after the form has been painted.
+  useEffect(() => void startWorker(), []);
   return (
-    <form class="stack" noValidate onFocusIn={prepare} onSubmit={(event) => void submit(event)}>
+    <form class="stack" noValidate onSubmit={(event) => void submit(event)}>
       <ErrorSummary problems={problems} />
       <TextField
         name="account-name"

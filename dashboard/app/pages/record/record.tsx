@@ -1,7 +1,6 @@
 import './record.css';
 import './document.css';
 import '../parts/holds.css';
-import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import {
   CommitLine,
@@ -20,7 +19,6 @@ import {
 import type { PageProps } from '../../router/routes.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { RecordView } from '../../worker/record/document.ts';
-import type { SummaryView } from '../../worker/record/summary.ts';
 import type { ReadView } from '../../worker/record/read.ts';
 import { numberText } from '../../words/dates.ts';
 import { categoryName } from '../../words/clinical/names.ts';
@@ -36,6 +34,7 @@ import type { Place } from './place.ts';
 import { RecordReady } from './record-ready.tsx';
 import { StoredFile } from './stored-file.tsx';
 import { usualRangeOf } from './usual-range.ts';
+import { SummarySheet } from '../parts/summary-sheet.tsx';
 
 /** One record in full, to whoever may read it. */
 export function Page({ parameters }: PageProps) {
@@ -82,7 +81,7 @@ function Opened({ record, place }: { record: RecordView; place: Place }) {
       {read?.type === 'Observation' && read.struck === null ? (
         <Course place={place} record={record.id} />
       ) : null}
-      {record.summary === null ? null : <Contents summary={record.summary} />}
+      {record.summary === null ? null : <SummarySheet summary={record.summary} isAlone={false} />}
       {record.attachments.map((attachment, i) => (
         <Attachment key={i} attachment={attachment} />
       ))}
@@ -93,17 +92,6 @@ function Opened({ record, place }: { record: RecordView; place: Place }) {
       <Technical record={record} />
     </>
   );
-}
-
-/** What stands in a patient summary; its sheet is loaded for those alone. */
-function Contents({ summary }: { summary: SummaryView }) {
-  const [sheet, setSheet] = useState<ComponentChildren>(null);
-  useEffect(() => {
-    void import('../parts/summary-sheet.tsx').then(({ SummarySheet }) =>
-      setSheet(<SummarySheet summary={summary} isAlone={false} />),
-    );
-  }, [summary]);
-  return sheet;
 }
 
 /** Whose value is a finding or a dose; that of others is what stands beside them, as the note of an appointment does. */

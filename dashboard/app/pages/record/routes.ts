@@ -1,9 +1,6 @@
 import { pagesOf } from '../../router/routes.ts';
 import type { Route } from '../../router/routes.ts';
 
-/** Of the pages that patients and doctors have in common. */
-export const RECORD_WORDS = ['clinical', 'reading', 'record', 'contact', 'sharing'] as const;
-
 /** What anybody opens of a record that she may read. */
 export const record = () => import('./record.tsx');
 export const nodeView = () => import('./node-view.tsx');
@@ -14,8 +11,4 @@ export const messages = () => import('../contact/messages.tsx');
 
 /** A form for an allergy, a condition or a medicine. */
 export const entryForm = (path: string, role: 'patient' | 'doctor'): Route =>
-  pagesOf(role, ['clinical', 'reading'])(
-    `${path}/entries/:kind`,
-    'entry.title',
-    () => import('../parts/entry-page.tsx'),
-  );
+  pagesOf(role)(`${path}/entries/:kind`, 'entry.title', () => import('../parts/entry-page.tsx'));

@@ -5,12 +5,8 @@ const page = pagesOf('researcher');
 
 export const researcherRoutes: Route[] = [
   page('', 'researcher.studies.title', () => import('./studies.tsx'), 10),
-  pagesOf('researcher', ['clinical'])(
-    '/studies/:protocol',
-    'researcher.study.title',
-    () => import('./study.tsx'),
-  ),
-  pagesOf('researcher', ['errors'])('/ask', 'researcher.ask.title', () => import('./ask.tsx'), 20),
+  page('/studies/:protocol', 'researcher.study.title', () => import('./study.tsx')),
+  page('/ask', 'researcher.ask.title', () => import('./ask.tsx'), 20),
   page('/requests', 'researcher.requests.title', () => import('./requests.tsx'), 30),
   page('/accesses', 'researcher.accesses.title', () => import('./accesses.tsx'), 40),
 ];

@@ -1,12 +1,17 @@
 import { fromHex } from '#crypto';
 import { API_PREFIX, LABEL_LENGTH_MAX } from '#node/client';
 import type { WorkerContext } from '../context.ts';
+import { enter, keysOf } from './entry.ts';
 import type { UnlockInput } from './entry.ts';
 import { statusOf } from './node-status.ts';
-import type { RegistrationInput } from './registration.ts';
-
-/** Fetched by who signs in: the proofs of the ledger, the curves, ML-KEM. */
-const entry = () => import('./entry.ts');
+import { register } from './registration.ts';
+import { placeOf } from './place.ts';
+import { saltOf } from './passkey-salt.ts';
+import { comeBack, keep } from './kept-account.ts';
+import { application } from './application.ts';
+import { recoveryNow } from './recovery-now.ts';
+import { requestRecovery } from './recovery.ts';
+import { verifyProof } from './proof.ts';
 
 export const accountCalls = {
   /** Who is signed in. */
@@ -30,43 +35,33 @@ export const accountCalls = {
 
   /** What the institutions agreed on for good, from the genesis. */
   'account.agreed': async ({ signal }: WorkerContext) => {
-    const { genesis } = await (await import('./place.ts')).placeOf(signal);
+    const { genesis } = await placeOf(signal);
     return { grantThresholdMin: genesis.parameters.grantThresholdMin };
   },
 
   /** What a passkey's PRF is asked with. */
-  'account.passkey-salt': async ({ signal }: WorkerContext) =>
-    (await import('./passkey-salt.ts')).saltOf(signal),
-
-  /** Somebody begins to type a passphrase: what opening the account needs is fetched meanwhile. */
-  'account.prepare': async (): Promise<void> => {
-    await entry();
-  },
+  'account.passkey-salt': async ({ signal }: WorkerContext) => saltOf(signal),
 
   /** Signs in with one way into an account. @throws CryptoError `open-failed` */
   'account.unlock': async (context: WorkerContext, input: UnlockInput) => {
-    const { enter, keysOf } = await entry();
     return enter(context, await keysOf(context, input), input.kind === 'passphrase' ? input.name.trim() : '');
   },
 
   /** The account, wrapped for the next page of this browser: opens nothing without the node, and the running session. */
-  'account.keep': async (context: WorkerContext) => (await import('./kept-account.ts')).keep(context),
+  'account.keep': keep,
 
   /** Goes on with what another page of this browser kept. */
-  'account.come-back': async (context: WorkerContext, { box }: { box: string }) =>
-    (await import('./kept-account.ts')).comeBack(context, box),
+  'account.come-back': async (context: WorkerContext, { box }: { box: string }) => comeBack(context, box),
 
-  'account.register': async (context: WorkerContext, input: RegistrationInput) =>
-    (await import('./registration.ts')).register(context, input),
+  'account.register': register,
 
   /** Where one's own application stands, read from the proven state. */
-  'account.application': async (context: WorkerContext) =>
-    (await import('./application.ts')).application(context),
+  'account.application': application,
 
   /** Takes up what the ledger says of the account now: an application that was approved opens everything. */
   'account.refresh': async (context: WorkerContext) => {
     const { client, person } = context.signedIn();
-    return (await entry()).enter(context, client.keys, person.name);
+    return enter(context, client.keys, person.name);
   },
 
   /** Wipes the keys from the worker at once; the session at the node ends by itself. */
@@ -102,7 +97,7 @@ export const accountCalls = {
 
   /** Whether a way in leads to the account that is open: asked before anything that changes how it is opened. */
   'account.confirm': async (context: WorkerContext, input: UnlockInput): Promise<boolean> =>
-    context.account.isSelf(await (await entry()).keysOf(context, input)),
+    context.account.isSelf(await keysOf(context, input)),
 
   'account.change-passphrase': async (
     { signedIn, signal }: WorkerContext,
@@ -121,7 +116,6 @@ export const accountCalls = {
   /** Opens the account once more with the code alone, as if everything else were lost. */
   'account.practise': async (context: WorkerContext, { code }: { code: string }): Promise<boolean> => {
     if (!context.signedIn().client.account.isRecoveryCode(code)) return false;
-    const { keysOf } = await entry();
     return context.account.isSelf(await keysOf(context, { kind: 'recovery-code', code }));
   },
 
@@ -139,8 +133,7 @@ export const accountCalls = {
   },
 
   /** A recovery of one's own account that runs; null when none does. */
-  'account.recovery-now': async (context: WorkerContext) =>
-    (await import('./recovery-now.ts')).recoveryNow(context),
+  'account.recovery-now': recoveryNow,
 
   /** Stops the recovery of one's own account, or of somebody in one's care (hex). */
   'account.stop-recovery': async ({ signedIn, signal }: WorkerContext, { person }: { person: string }) => {
@@ -149,9 +142,7 @@ export const accountCalls = {
     return { height };
   },
 
-  'account.request-recovery': async (context: WorkerContext, input: { person: string }) =>
-    (await import('./recovery.ts')).requestRecovery(context, input),
+  'account.request-recovery': requestRecovery,
 
-  'account.verify-proof': async (context: WorkerContext, input: { file: File }) =>
-    (await import('./proof.ts')).verifyProof(context, input),
+  'account.verify-proof': verifyProof,
 };

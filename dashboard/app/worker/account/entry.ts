@@ -9,6 +9,7 @@ import type { PersonView } from '../messages.ts';
 import { keptHeight } from '../kept/heights.ts';
 import { placeOf } from './place.ts';
 import { renewKeysLater } from './renewal.ts';
+import { keptKeyrings } from '../kept/keyrings.ts';
 
 /** What unlocking led to: in, or an account that is closed by a decision of the institution. */
 export type Entry =
@@ -40,7 +41,7 @@ export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: Per
     backend: place.backend,
     keys,
     vault: { ...emptyVault(), newestHeight: await keptHeight(toHex(place.chainId)) },
-    keptKeyrings: async () => (await import('../kept/keyrings.ts')).keptKeyrings(keys),
+    keptKeyrings: async () => keptKeyrings(keys),
   });
 }
 

@@ -1,7 +1,7 @@
 import { readRecovery, stateKeys } from '#consensus/ledger';
 import type { WorkerContext } from '../context.ts';
 
-/** A recovery of one's own account that runs: asked at every sign-in, so without the code of recoveries. */
+/** The open recovery of one's own account, or null. Checked at every sign-in. */
 export async function recoveryNow({
   signedIn,
   signal,

@@ -1,6 +1,5 @@
 import { toHex } from '#crypto';
 import { institutionsOf } from '../institutions.ts';
-import type { WorkerContext } from '../context.ts';
 import { idOf } from '../directory.ts';
 import { actOnEmergency, emergencyLines } from '../emergencies.ts';
 import { actOnGuardian, guardianships } from './guardians.ts';
@@ -9,12 +8,12 @@ import { lookFor, move, moves, receive } from './moves.ts';
 import { assign, decide, doctors, endAssignment, people, person, queue } from './people.ts';
 import { actOnRecovery, readRecovery, recoveries } from './recovery.ts';
 import { withClient } from '../with-client.ts';
+import { countForProfessional } from '../waiting.ts';
 
 /** What an administrator's pages ask of the worker. */
 export const administratorCalls = {
   /** How much waits for the person, by the page where it is. */
-  'administrator.waiting': async (context: WorkerContext) =>
-    (await import('../waiting.ts')).countForProfessional(context),
+  'administrator.waiting': countForProfessional,
 
   'administrator.home': home,
   'administrator.queue': queue,

@@ -1,4 +1,3 @@
-import type { WorkerContext } from '../context.ts';
 import { whoAre } from '../directory.ts';
 import { actOnEmergency, emergencyLines } from '../emergencies.ts';
 import { withClient } from '../with-client.ts';
@@ -6,12 +5,12 @@ import { activity } from './activity.ts';
 import { eventPage } from './events.ts';
 import { exportFile } from './export.ts';
 import { verifyChain } from './replay.ts';
+import { countForProfessional } from '../waiting.ts';
 
 /** What an auditor's pages ask of the worker. */
 export const auditorCalls = {
   /** How much waits for the person, by the page where it is. */
-  'auditor.waiting': async (context: WorkerContext) =>
-    (await import('../waiting.ts')).countForProfessional(context),
+  'auditor.waiting': countForProfessional,
   'auditor.verify': withClient(verifyChain),
   'auditor.events': withClient(eventPage),
   'auditor.activity': withClient(activity),

@@ -1,15 +1,19 @@
-import { lazy } from '../lazy.ts';
+import { people } from './people.ts';
+import { conversation, markRead, send } from './conversation.ts';
+import { advice, sendAdvice } from './advice-notes.ts';
+import { unreadByShare } from './advice.ts';
+import { appointments } from './appointments.ts';
 
 /** Between a patient and who looks after her. `person`: the other of the two, hex. */
 export const contactCalls = {
-  'contact.people': lazy(async () => (await import('./people.ts')).people),
-  'contact.conversation': lazy(async () => (await import('./conversation.ts')).conversation),
-  'contact.send': lazy(async () => (await import('./conversation.ts')).send),
-  'contact.mark-read': lazy(async () => (await import('./conversation.ts')).markRead),
+  'contact.people': people,
+  'contact.conversation': conversation,
+  'contact.send': send,
+  'contact.mark-read': markRead,
   /** Between who gave a share and the doctor who has it. */
-  'contact.advice': lazy(async () => (await import('./advice-notes.ts')).advice),
-  'contact.send-advice': lazy(async () => (await import('./advice-notes.ts')).sendAdvice),
-  'contact.unread-advice': lazy(async () => (await import('./advice.ts')).unreadByShare),
+  'contact.advice': advice,
+  'contact.send-advice': sendAdvice,
+  'contact.unread-advice': unreadByShare,
   /** For guardians as well. `patient`: hex, empty for one's own record. */
-  'contact.appointments': lazy(async () => (await import('./appointments.ts')).appointments),
+  'contact.appointments': appointments,
 };

@@ -1,7 +1,7 @@
 import type { MailChoice, MailLanguage, MailTopic } from '#node/client';
 import type { WorkerContext } from '../context.ts';
 
-/** What the institution tells the person by e-mail. Loaded with the page of the account. */
+/** What the institution tells the person by e-mail. */
 export const mailCalls = {
   'mail.find': async ({ signedIn, signal }: WorkerContext, _input: void): Promise<MailChoice> =>
     signedIn().client.mail.find({ signal }),

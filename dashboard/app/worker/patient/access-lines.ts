@@ -4,6 +4,7 @@ import { recordedBy } from '#node/client';
 import type { PlacedLine } from '#node/client';
 import { institutionName, namesOf } from '../directory.ts';
 import type { Self } from '../self.ts';
+import { nameGuardians } from './guardians.ts';
 
 /**
  * How sure a line is. `construction`: the network does not do it without writing the line. `word`: a client or device
@@ -69,7 +70,7 @@ export async function described(self: Self, lines: readonly PlacedLine[]): Promi
   const isGuardian = (id: Uint8Array): boolean =>
     toHex(id) !== own && readPerson(people.get, id)?.role === 'patient';
   if (actors.some(isGuardian) || lines.some(({ kind }) => kind.startsWith('guardianship.')))
-    await (await import('./guardians.ts')).nameGuardians(self, names);
+    await nameGuardians(self, names);
   return lines.map((line): AccessLine => {
     const person = readPerson(people.get, line.actor);
     const [actor, subject] = [toHex(line.actor), line.subject === null ? '' : toHex(line.subject)];

@@ -9,6 +9,9 @@ import { recordsIn, visitsOf } from './visits.ts';
 import { openRequests } from '../request.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
+import { recoveredWards } from '../recovering.ts';
+import { unreadMessages } from '../contact/unread.ts';
+import { adviceThreads, unreadIn } from '../contact/advice.ts';
 
 export interface HomeView {
   proof: ProofView;
@@ -58,26 +61,24 @@ async function waitingFor(self: Self): Promise<Pick<HomeView, 'requests' | 'assi
 }
 
 export async function countWaiting(context: WorkerContext): Promise<Record<string, number>> {
-  const [{ emergencies, requests, assignments }, unread, answers, wards] = await Promise.all([
+  const [{ emergencies, requests, assignments }, unread, threads, wards] = await Promise.all([
     waitingFor(selfOf(context)),
-    import('../contact/unread.ts').then(({ unreadMessages }) => unreadMessages(context)),
-    import('../contact/advice.ts').then(async ({ adviceThreads, unreadIn }) => {
-      const own = context.signedIn().person.id;
-      return unreadIn((await adviceThreads(context)).filter(({ patient }) => toHex(patient) === own));
-    }),
+    unreadMessages(context),
+    adviceThreads(context),
     wardsRecovered(selfOf(context)),
   ]);
+  const own = context.signedIn().person.id;
   return {
     '/patient/guardians': wards,
     '/patient/messages': unread,
-    '/patient/sharing': answers,
+    '/patient/sharing': unreadIn(threads.filter(({ patient }) => toHex(patient) === own)),
     '/patient/emergency': emergencies,
     '/patient/requests': requests,
     '/patient/doctors': assignments,
   };
 }
 
-/** Mostly there never was one: then the code that reads such a list is not fetched. */
+/** Whether the list has entries. Most patients have none, and one read of the count settles that. */
 async function hasAny(
   { client, patient, options }: Self,
   list: 'emergencies-of' | 'wards-of',
@@ -87,7 +88,7 @@ async function hasAny(
 }
 
 const wardsRecovered = async (self: Self): Promise<number> =>
-  (await hasAny(self, 'wards-of')) ? (await import('../recovering.ts')).recoveredWards(self) : 0;
+  (await hasAny(self, 'wards-of')) ? recoveredWards(self) : 0;
 
 async function emergenciesNow(self: Self): Promise<number> {
   if (!(await hasAny(self, 'emergencies-of'))) return 0;

@@ -10,6 +10,7 @@ import { groundFor, holdsFor } from './holding.ts';
 import type { BannerView } from './holding.ts';
 import { parseJson } from './json.ts';
 import { proofAt } from './proof.ts';
+import { summaryIn } from './summary.ts';
 import type { SummaryView } from './summary.ts';
 import type { ProofView } from './proof.ts';
 import { resourceIn, viewOf } from './read.ts';
@@ -84,9 +85,8 @@ export async function recordView(self: Self, opened: OpenedRecord): Promise<Reco
     attachmentsOf(self, opened),
   ]);
   const ground = await groundFor(self, [opened]);
-  // Loaded for the few records that are one.
   const isSummary = resourceHere?.resourceType === 'Bundle';
-  const summary = isSummary ? (await import('./summary.ts')).summaryIn(opened) : undefined;
+  const summary = isSummary ? summaryIn(opened) : undefined;
   return {
     id: toHex(hit.recordId),
     header: hit.header.toString(),

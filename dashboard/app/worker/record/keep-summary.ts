@@ -1,6 +1,7 @@
 import { readSharing, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/client';
 import type { Self } from '../self.ts';
+import { renewEmergencySummary } from '../patient/emergency-summary.ts';
 
 /**
  * Writes the emergency summary anew when something in it changed, whoever wrote that and with whatever program. It runs
@@ -16,9 +17,7 @@ export async function keep(self: Self): Promise<void> {
   try {
     const { get } = await client.read([stateKeys.sharing(patient)], options);
     const sharing = readSharing(get, patient);
-    // Most never prepared for an emergency: then the code for it is not fetched.
     if (sharing === undefined || sharing.endedHeight !== null) return;
-    const { renewEmergencySummary } = await import('../patient/emergency-summary.ts');
     await renewEmergencySummary(self);
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;

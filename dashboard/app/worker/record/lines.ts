@@ -18,7 +18,9 @@ import { proofAt } from './proof.ts';
 import type { ProofView } from './proof.ts';
 import { resourceIn, viewOf } from './read.ts';
 import { reportingLater } from './report-all.ts';
+import { meantAmong, searchFor } from './search.ts';
 import type { Similar } from './search.ts';
+import { resultViews } from './results.ts';
 import type { ResultView } from './results.ts';
 import type { ReadView } from './read.ts';
 import { wholeDays, withoutBegunDay } from './whole-days.ts';
@@ -88,7 +90,7 @@ export async function chartOf(
   const { similar, ...found } =
     keywords.length === 0
       ? { ...(await hitsOf(self, init)), similar: null }
-      : await (await import('./search.ts')).searchFor(self, init, keywords);
+      : await searchFor(self, init, keywords);
   const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
   // Who looks for a day must find all of it.
   const thinned = keywords.length === 0 ? await self.share?.thinned(found.hits, wanted, options) : undefined;
@@ -110,7 +112,7 @@ export async function chartOf(
     return {
       lines,
       left: frame.left + all.length - lines.length,
-      results: isLaboratory ? (await import('./results.ts')).resultViews(records, ground) : [],
+      results: isLaboratory ? resultViews(records, ground) : [],
     };
   };
   const records: OpenedRecord[] = [];
@@ -135,7 +137,7 @@ export async function openMeant(
   keywords: readonly string[],
 ): Promise<OpenedRecord[]> {
   const opened = await openAll(self, hits);
-  return keywords.length === 0 ? opened : (await import('./search.ts')).meantAmong(opened, keywords);
+  return keywords.length === 0 ? opened : meantAmong(opened, keywords);
 }
 
 /** Opened one after the other: a few that are there at once, then as many as one line on the ledger names. */

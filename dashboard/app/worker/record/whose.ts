@@ -4,6 +4,7 @@ import type { WorkerContext } from '../context.ts';
 import { requireInCharge, wardOf } from '../doctor/ward.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
+import { underShare } from './share-reader.ts';
 
 /** Whose record it is, in hex; empty for the reader's own. */
 export interface Whose {
@@ -22,7 +23,7 @@ export const isDoctor = (context: WorkerContext): boolean => context.signedIn().
 /** As `ownerFor`, to read alone: a colleague with a share may too. */
 export async function readerFor(context: WorkerContext, { patient, grant }: Whose): Promise<Self> {
   if (grant === undefined) return ownerFor(context, patient);
-  return (await import('./share-reader.ts')).underShare(context, grant);
+  return underShare(context, grant);
 }
 
 /** @throws ClientError `no-access` unless the reader is the patient, a guardian or a doctor in charge */

@@ -1,4 +1,4 @@
-/** Home, the names of the pages, and what was done in one line each: what stands first after a sign-in. */
+/** Texts of the home page, page titles, and one-line descriptions of audit entries. */
 export const words = {
   'patient.sealed.link': 'What you can do',
   'patient.home.title': 'Home',

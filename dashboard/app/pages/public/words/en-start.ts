@@ -1,4 +1,4 @@
-/** The start page and the way in: all that a browser needs before anybody is somebody. */
+/** Texts of the start page and the sign-in form. */
 export const words = {
   'public.start.title': 'Health records that stay yours',
   'public.start.lead':

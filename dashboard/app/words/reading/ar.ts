@@ -1,4 +1,0 @@
-import { ARABIC } from './arabic.ts';
-import { named } from './named.ts';
-
-export const words = named(ARABIC);
