@@ -10,6 +10,7 @@ import { build } from 'vite';
 import { launchChromium } from '../e2e/chromium.ts';
 import { openPatientWorld, PASSPHRASE } from '../e2e/dashboard-patient-world.ts';
 import type { PatientWorld } from '../e2e/dashboard-patient-world.ts';
+import { say } from '../e2e/words.ts';
 
 /**
  * How long a person waits, in Chromium on this machine: `node tests/bench/dashboard.ts [--rounds 5]`.
@@ -45,7 +46,7 @@ async function measureViews({ world }: PatientWorld): Promise<{ start: number[];
     await page.getByLabel('Passphrase').fill(PASSPHRASE);
     sinceMs = performance.now();
     await page.getByRole('button', { name: 'Sign in', exact: true }).click();
-    await page.getByText('No measurements in the last two months').waitFor();
+    await page.getByText(say('clinical.ahead.none')).waitFor();
     home.push(performance.now() - sinceMs);
     await context.close();
   }

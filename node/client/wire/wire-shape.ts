@@ -42,8 +42,7 @@ export const BASE64URL = /^[A-Za-z0-9_-]*$/;
 
 /**
  * What a value of the wire looks like: said to others as JSON Schema, and held to strictly. What comes out is a new object
- * with the names of the shape alone; any other name is refused in a request and left out of an answer. Small on purpose, because
- * a browser has to load it before anybody can sign in.
+ * with the names of the shape alone; any other name is refused in a request and left out of an answer.
  */
 export class Shape<out T> {
   readonly schema: JsonSchema;
