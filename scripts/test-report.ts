@@ -8,9 +8,18 @@ export interface Tally {
   skipped: number;
   /** A line for each failure, to stand at the end of a long output. */
   faults: readonly string[];
+  files: readonly FileTime[];
 }
 
-export const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0, faults: [] };
+/** Wall time of one test file. */
+export interface FileTime {
+  name: string;
+  ms: number;
+}
+
+export const NOTHING: Tally = { passed: 0, failed: 0, skipped: 0, faults: [], files: [] };
+
+const SLOWEST_FILES_SHOWN = 20;
 
 const VitestReport = z.object({
   numTotalTests: z.number().int().nonnegative(),
@@ -68,10 +77,21 @@ export function addTallies(a: Tally, b: Tally): Tally {
     failed: a.failed + b.failed,
     skipped: a.skipped + b.skipped,
     faults: [...a.faults, ...b.faults],
+    files: [...a.files, ...b.files],
   };
 }
 
+/** A heading and one line for each of the slowest files, slowest first. */
+export function slowestLines({ files }: Pick<Tally, 'files'>): string[] {
+  if (files.length < 2) return [];
+  const slowest = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILES_SHOWN);
+  return [
+    'slowest files:',
+    ...slowest.map(({ name, ms }) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${name}`),
+  ];
+}
+
 /** The last line of `npm test`, alone on its line. */
-export function closingLine({ passed, failed, skipped }: Omit<Tally, 'faults'>): string {
+export function closingLine({ passed, failed, skipped }: Omit<Tally, 'faults' | 'files'>): string {
   return `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
 }

@@ -1,66 +1,65 @@
 /**
- * `npm test`: everything that CI runs. Gates first (format, lint, types, dead code), each counted as one; then every
- * vitest project, and the quick tests that could depend on the day once more, on a day to come. Ends with what failed
- * and one line, `N passed, N failed`, and exits 0 only when something passed and nothing failed.
- * Arguments go to vitest: `npm test -- --project unit tests/unit/crypto`; with `--date 2028-02-29` it is that day.
+ * The test commands: `npm run check` (`--quick`), `npm test`, and `npm run test:long` (`--long`). Each runs the static
+ * checks and the test files of its tier, prints the slowest files and the failures, and ends with `N passed, N failed`.
+ * Other arguments go to vitest and replace that selection: `npm test -- tests/unit/crypto`. `--date 2028-02-29` moves
+ * the clock of the tests.
  */
 import { spawn } from 'node:child_process';
 import { globSync } from 'node:fs';
-import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { setPriority, tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ensureBuilt } from '#dashboard/build';
 import { bringBrowser } from './browser.ts';
 import { daysAhead, environmentOn, takeDate } from './test-dates.ts';
-import { addTallies, closingLine, NOTHING, tallyOf } from './test-report.ts';
-import type { Tally } from './test-report.ts';
+import { addTallies, closingLine, NOTHING, slowestLines, tallyOf } from './test-report.ts';
+import type { FileTime, Tally } from './test-report.ts';
+import { filesOfTier, takeTier } from './test-tiers.ts';
 import { bringWycheproof } from './wycheproof.ts';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const TOOLS = join(ROOT, 'node_modules/.bin');
-const DRIVES_BROWSER = /from 'playwright-core'/;
 
-const GATES: { name: string; command: string; args: string[] }[] = [
+const STATIC_CHECKS: { name: string; command: string; args: string[] }[] = [
   { name: 'format', command: 'oxfmt', args: ['--check', '.'] },
-  { name: 'lint', command: 'oxlint', args: ['--type-aware', '--deny-warnings', '.'] },
   { name: 'types', command: 'tsc', args: ['--noEmit'] },
   { name: 'dead code', command: 'knip', args: ['--no-progress'] },
+  { name: 'lint', command: 'oxlint', args: ['--type-aware', '--deny-warnings', '.'] },
 ];
 
-/** Projects of nodes and browsers, which wait more than they compute. */
-const WAITING = ['e2e', 'network'];
-/** Of those, some five minutes without a browser: they run beside the others when all that computes is through. */
-const LATER = ['files', 'gateway', 'history', 'joining', 'members', 'race'].map(
-  (name) => `tests/e2e/${name}.test.ts`,
-);
-/** For whom the tests that only compute make way, where both run at a time. */
-const GIVES_WAY = 10;
-
-/** Rooms without a clock; the linter sees to that. */
-const TIMELESS = new Set(['crypto', 'consensus', 'ledger']);
+/**
+ * Tests with real sockets and timers wait much of the time. Two of them run at once, one with a browser and one without,
+ * while the other tests use the idle processor time.
+ */
+const REAL_TIME = /^tests\/(?:e2e|network)\//;
+const BROWSER = /^tests\/e2e\/dashboard-/;
+/** Scheduling priority ("nice") of the work that runs beside them. */
+const BACKGROUND = 10;
+/** Unit tests of code that may read the clock; the linter keeps it out of these three packages. */
+const READS_CLOCK = /^tests\/unit\/(?!crypto\/|consensus\/|ledger\/)/;
 
 const say = (line: string): void => console.log(line);
 const seconds = (sinceMs: number): string => `${((performance.now() - sinceMs) / 1000).toFixed(1)} s`;
 
-/** Runs a tool with its output passed on as it comes; resolves with the exit code. */
-function run(command: string, args: string[], environment: NodeJS.ProcessEnv, priority = 0): Promise<number> {
+/** Runs a program with its output passed on as it comes; resolves with the exit code. */
+function run(program: string, args: string[], environment: NodeJS.ProcessEnv, priority = 0): Promise<number> {
   return new Promise((resolve) => {
-    const child = spawn(join(TOOLS, command), args, { cwd: ROOT, stdio: 'inherit', env: environment });
+    const child = spawn(program, args, { cwd: ROOT, stdio: 'inherit', env: environment });
     if (priority > 0 && child.pid !== undefined) setPriority(child.pid, priority);
     child.on('error', (error) => {
-      say(`${command} did not start: ${error.message}`);
+      say(`${program} did not start: ${error.message}`);
       resolve(1);
     });
     child.on('close', (code) => resolve(code ?? 1));
   });
 }
 
-async function gates(environment: NodeJS.ProcessEnv): Promise<Tally> {
+async function staticChecks(environment: NodeJS.ProcessEnv): Promise<Tally> {
   let tally = NOTHING;
-  for (const { name, command, args } of GATES) {
+  for (const { name, command, args } of STATIC_CHECKS) {
     const startMs = performance.now();
-    const ok = (await run(command, args, environment)) === 0;
+    const ok = (await run(join(TOOLS, command), args, environment, BACKGROUND)) === 0;
     say(`${ok ? 'passed' : 'FAILED'}  gate: ${name} (${seconds(startMs)})`);
     const result = ok ? { passed: 1 } : { failed: 1, faults: [`gate: ${name}`] };
     tally = addTallies(tally, { ...NOTHING, ...result });
@@ -68,89 +67,92 @@ async function gates(environment: NodeJS.ProcessEnv): Promise<Tally> {
   return tally;
 }
 
-async function drivesBrowser(): Promise<boolean> {
-  const names = await readdir(join(ROOT, 'tests'), { recursive: true });
-  const sources = names.filter((name) => name.endsWith('.ts'));
-  const texts = await Promise.all(sources.map((name) => readFile(join(ROOT, 'tests', name), 'utf8')));
-  return texts.some((text) => DRIVES_BROWSER.test(text));
-}
-
 async function vitest(args: string[], environment: NodeJS.ProcessEnv, priority = 0): Promise<Tally> {
+  // Without a filter vitest would run every file of every tier.
+  if (args.length === 0) return NOTHING;
   const directory = await mkdtemp(join(tmpdir(), 'phr-test-'));
-  const reportPath = join(directory, 'report.json');
+  const [report, times] = [join(directory, 'report.json'), join(directory, 'times.json')];
+  const read = async (path: string): Promise<unknown> =>
+    JSON.parse(await readFile(path, 'utf8').catch(() => 'null'));
   try {
-    const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${reportPath}`];
-    const code = await run('vitest', ['run', ...reporters, ...args], environment, priority);
-    const report: unknown = JSON.parse(await readFile(reportPath, 'utf8').catch(() => 'null'));
-    return tallyOf(report, code);
+    const reporters = ['default', 'json', './scripts/test-times.ts'].map((name) => `--reporter=${name}`);
+    const words = ['run', ...reporters, `--outputFile.json=${report}`, ...args];
+    const code = await run(join(TOOLS, 'vitest'), words, { ...environment, PHR_TEST_TIMES: times }, priority);
+    return { ...tallyOf(await read(report), code), files: ((await read(times)) ?? []) as FileTime[] };
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
 }
 
-/** The quick tests of what may ask for the time once more, on a day that is still to come: each day another of them. */
-async function onDayAhead(environment: NodeJS.ProcessEnv): Promise<Tally> {
-  const rooms = (await readdir(join(ROOT, 'tests/unit'))).filter((room) => !TIMELESS.has(room));
-  const args = [
-    ...['unit', 'pages', 'longer'].flatMap((project) => ['--project', project]),
-    ...rooms.map((room) => `tests/unit/${room}/`),
-  ];
+/** Runs files again on a future date in another time zone. The choice among the dates changes daily. */
+async function onFutureDate(files: string[], environment: NodeJS.ProcessEnv): Promise<Tally> {
   const days = daysAhead(Date.now());
   const ahead = days[Math.floor(Date.now() / 86_400_000) % days.length];
   if (ahead === undefined) return NOTHING;
   const { name, day, zone } = ahead;
-  say(
-    `\nonce more, ${name}: ${day} in ${zone} (alone: TZ=${zone} npm run check -- --project longer --date ${day})`,
-  );
-  const then = { ...environmentOn(day, environment, Date.now()), TZ: zone };
-  return await vitest(args, then, GIVES_WAY);
+  say(`\nonce more, ${name} (to repeat it: TZ=${zone} npm test -- --date ${day} <file>)`);
+  return await vitest(files, { ...environmentOn(day, environment, Date.now()), TZ: zone }, BACKGROUND);
 }
 
-/** Everything. What waits for nodes and browsers goes on by itself; what computes fills the time. */
-async function everything(environment: NodeJS.ProcessEnv, thenAhead: boolean): Promise<Tally> {
-  const computing = async (): Promise<Tally> => {
-    const others = WAITING.flatMap((project) => ['--project', `!${project}`]);
-    const tally = await vitest(others, environment, GIVES_WAY);
-    const ahead = thenAhead ? await onDayAhead(environment) : NOTHING;
-    return [tally, ahead, await vitest(['--project', 'e2e', ...LATER], environment)].reduce(addTallies);
+/** Builds the package and fetches the browser and the Wycheproof vectors. @returns the variables that name them */
+async function prepare(): Promise<NodeJS.ProcessEnv> {
+  if ((await run(process.execPath, ['scripts/package/build.ts'], process.env)) !== 0) {
+    say('the package could not be built');
+    process.exit(1);
+  }
+  const [browser, vectors] = [bringBrowser(say), bringWycheproof(say)];
+  return {
+    // A node starts four times faster from the bundle than from the sources.
+    PHR_DEVNET_ENTRY: join(ROOT, 'lib/node/main.js'),
+    ...(browser !== undefined && { CHROMIUM_PATH: browser }),
+    ...(vectors !== undefined && { WYCHEPROOF_PATH: vectors }),
   };
-  const waiting = WAITING.flatMap((project) => ['--project', project]);
-  const files = globSync(
-    WAITING.map((project) => `tests/${project}/**/*.test.ts`),
-    { cwd: ROOT },
-  );
-  const first = files.filter((file) => !LATER.includes(file));
-  return addTallies(...(await Promise.all([computing(), vitest([...waiting, ...first], environment)])));
 }
 
 const startMs = performance.now();
-const { asked, date, rest } = takeDate(process.argv.slice(2));
+const { tier, rest: others } = takeTier(process.argv.slice(2));
+const { asked, date, rest } = takeDate(others);
 if (asked && date === undefined) {
   say('--date takes a day, such as 2028-02-29');
   process.exit(1);
 }
-const environment: NodeJS.ProcessEnv = {
+// The server's unit tests ask for the pages too.
+if (await ensureBuilt()) say('built the pages of the dashboard');
+const today: NodeJS.ProcessEnv = {
   ...process.env,
+  ...(tier !== 'quick' && (await prepare())),
+  PHR_TEST_TIER: tier,
   // Hundreds of processes load the same sources.
   NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
   PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
 };
-if (await drivesBrowser()) {
-  const browser = bringBrowser(say);
-  if (browser !== undefined) environment['CHROMIUM_PATH'] = browser;
+const environment = date === undefined ? today : environmentOn(date, today, Date.now());
+
+async function wholeTier(): Promise<Tally> {
+  const all = globSync('tests/**/*.test.ts', { cwd: ROOT, exclude: ['tests/gates/planted/**'] });
+  const files = filesOfTier(tier, all);
+  const inBackground = async (): Promise<Tally> => {
+    const computing = files.filter((file) => !REAL_TIME.test(file));
+    const tally = await vitest(computing, environment, BACKGROUND);
+    if (tier !== 'long' || asked) return tally;
+    const clocked = filesOfTier('standard', all).filter((file) => READS_CLOCK.test(file));
+    return addTallies(tally, await onFutureDate(clocked, today));
+  };
+  const realTime = files.filter((file) => REAL_TIME.test(file));
+  const withBrowser = realTime.filter((file) => BROWSER.test(file));
+  const withoutBrowser = realTime.filter((file) => !BROWSER.test(file));
+  const tallies = await Promise.all([
+    staticChecks(today),
+    inBackground(),
+    vitest(withBrowser, environment),
+    vitest(withoutBrowser, environment),
+  ]);
+  return tallies.reduce(addTallies);
 }
-// Tests of the server ask for the pages as well, and not every run has one that brings up nodes first.
-if (await ensureBuilt()) say('built the pages of the dashboard');
-const projects = rest.filter((_, i, all) => all[i - 1] === '--project');
-if (projects.length === 0 || projects.includes('vectors')) {
-  const folder = bringWycheproof(say);
-  if (folder !== undefined) environment['WYCHEPROOF_PATH'] = folder;
-}
-const then = date === undefined ? environment : environmentOn(date, environment, Date.now());
-const gated = await gates(environment);
-const tested = rest.length === 0 ? await everything(then, !asked) : await vitest(rest, then);
-const tally = addTallies(gated, tested);
-say(`npm test took ${seconds(startMs)} on Node ${process.version}`);
+
+const tally = rest.length === 0 ? await wholeTier() : await vitest(rest, environment);
+for (const line of slowestLines(tally)) say(line);
+say(`the run took ${seconds(startMs)} on Node ${process.version}`);
 for (const fault of tally.faults) say(`FAILED  ${fault}`);
 say(closingLine(tally));
 process.exitCode = tally.failed === 0 && tally.passed > 0 ? 0 : 1;

@@ -1,5 +1,6 @@
 import { vi } from 'vitest';
+import { WAIT_MS } from './tier.ts';
 
-/** Waits for a check to pass, however busy the machine is: the time is for what hangs. @returns what the check gives */
+/** Repeats a check until it passes. @returns what the check returns */
 export const until = <T>(check: () => T | Promise<T>, interval = 50): Promise<T> =>
-  vi.waitFor(check, { timeout: 300_000, interval });
+  vi.waitFor(check, { timeout: WAIT_MS, interval });

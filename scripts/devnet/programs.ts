@@ -6,8 +6,8 @@ const place = (path: string): string => fileURLToPath(new URL(path, import.meta.
 const ENDING = extname(import.meta.url);
 
 export const ROOT = place('../..');
-/** What a node process runs; tests bring another. */
-export const NODE_ENTRY = place(`../../node/main${ENDING}`);
+/** What a node process runs. The tests name the bundled program, which starts faster. */
+export const NODE_ENTRY = process.env['PHR_DEVNET_ENTRY'] ?? place(`../../node/main${ENDING}`);
 export const ACTOR_ENTRY = place(`actor/main${ENDING}`);
 export const AUDIT_ENTRY = place(`demo/verify-audit${ENDING}`);
 /** Synthetic patients as FHIR Bundles. */

@@ -13,18 +13,18 @@ const ROOM = 'crypto';
 const SWITCH_URL = new URL('switch.ts', import.meta.url).href;
 
 /**
- * Tests of the room that are quick enough to be asked about every mutant. Left out: the exhaustive ones
- * (`vitest.config.ts`, THOROUGH), those that run the sources in another process or build them, and the outside suites,
+ * Tests of the room that are quick enough to be asked about every mutant. Left out: the exhaustive ones,
+ * those that run the sources in another process or build them, and the outside suites,
  * which are not on every machine.
  */
 const TEST_FOLDERS = ['tests/unit/crypto', 'tests/property/crypto', 'tests/vectors/crypto'];
 const NOT_ASKED = [
-  'tests/unit/crypto/bit-flips.test.ts',
+  'tests/unit/crypto/bit-flips.slow.test.ts',
   'tests/unit/crypto/bundle.test.ts',
-  'tests/unit/crypto/fresh-keys.test.ts',
-  'tests/unit/crypto/line-coverage.test.ts',
-  'tests/unit/crypto/stream-memory.test.ts',
-  'tests/property/crypto/fuzz.test.ts',
+  'tests/unit/crypto/fresh-keys.slow.test.ts',
+  'tests/unit/crypto/line-coverage.long.test.ts',
+  'tests/unit/crypto/stream-memory.long.test.ts',
+  'tests/property/crypto/fuzz.slow.test.ts',
   'tests/vectors/crypto/wycheproof.test.ts',
 ];
 

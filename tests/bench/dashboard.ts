@@ -11,6 +11,7 @@ import { launchChromium } from '../e2e/chromium.ts';
 import { openPatientWorld, PASSPHRASE } from '../e2e/dashboard-patient-world.ts';
 import type { PatientWorld } from '../e2e/dashboard-patient-world.ts';
 import { say } from '../e2e/words.ts';
+import { DashboardWorld } from '../e2e/dashboard-world.ts';
 
 /**
  * How long a person waits, in Chromium on this machine: `node tests/bench/dashboard.ts [--rounds 5]`.
@@ -94,7 +95,7 @@ const [load = 0] = loadavg();
 const browser = await launchChromium();
 const plot = await measurePlot(browser);
 await browser.close();
-const all = await openPatientWorld('bench-dashboard', 27_500);
+const all = await openPatientWorld(await DashboardWorld.open('bench-dashboard', 27_500));
 try {
   const views = await measureViews(all);
   console.table([

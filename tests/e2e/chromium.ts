@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { chromium } from 'playwright-core';
 import type { Browser } from 'playwright-core';
+import { WAIT_MS } from '../tier.ts';
 
 const CANDIDATES = [
   '/usr/bin/chromium',
@@ -55,13 +56,7 @@ export function findChromium(
 }
 
 /**
- * After this a wait counts as hanging. Far above what any step takes while other work has the processor: no test says
- * anything about speed, and none sets a time of its own.
- */
-export const HANGING_MS = 180_000;
-
-/**
- * A headless browser, in which everything is waited for as long as it takes.
+ * A headless browser whose waits end after `WAIT_MS`.
  *
  * @param init.proxyServer where everything goes that is not this machine; loopback never goes there
  * @param init.resolve a rule of `--host-resolver-rules`
@@ -78,6 +73,6 @@ export async function launchChromium(
     executablePath: init.program ?? findChromium(),
     args: [...FLAGS, ...more],
   });
-  browser.on('context', (context) => context.setDefaultTimeout(HANGING_MS));
+  browser.on('context', (context) => context.setDefaultTimeout(WAIT_MS));
   return browser;
 }

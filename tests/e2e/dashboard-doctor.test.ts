@@ -82,7 +82,7 @@ const CHART: UploadRecord[] = [
 ];
 
 beforeAll(async () => {
-  world = await DashboardWorld.open('dashboard doctor', 24_300);
+  world = await DashboardWorld.shared('doctor pages');
   maria = await admit('maria', { role: 'patient', family: 'Keller', given: 'Maria' });
   patient = toHex(maria.keys.id);
   const alice = await admit('alice', { role: 'doctor', family: 'Brunner', given: 'Alice' });

@@ -1,7 +1,8 @@
 import type { Page } from 'playwright-core';
 import type { PhrClient } from '#node/client';
 import { emptyProfile } from '#node/client';
-import { DashboardWorld, signIn } from './dashboard-world.ts';
+import { signIn } from './dashboard-world.ts';
+import type { DashboardWorld } from './dashboard-world.ts';
 
 export const PASSPHRASE = 'twelve cranes above the reeds';
 
@@ -29,8 +30,7 @@ async function join(
   return client;
 }
 
-export async function openPatientWorld(seed: string, fromPort: number): Promise<PatientWorld> {
-  const world = await DashboardWorld.open(seed, fromPort);
+export async function openPatientWorld(world: DashboardWorld): Promise<PatientWorld> {
   const maria = await join(world, 'maria', 'patient', { given: 'Maria', family: 'Keller' });
   const alice = await join(world, 'alice', 'doctor', { given: 'Alice', family: 'Berg' });
   const bob = await join(world, 'bob', 'doctor', { given: 'Bob', family: 'Whitfield' });

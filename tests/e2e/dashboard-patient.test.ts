@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, nobleBackend, toHex } from '#crypto';
 import { encodeGenesis } from '#consensus/ledger';
 import { answerOf, readEnrolmentCode, verifyAudit } from '#node/client';
-import { go } from './dashboard-world.ts';
+import { DashboardWorld, go } from './dashboard-world.ts';
 import { openPatientWorld } from './dashboard-patient-world.ts';
 import type { PatientWorld } from './dashboard-patient-world.ts';
 import { keyboardOf, press } from './keyboard.ts';
@@ -24,7 +24,7 @@ let all: PatientWorld;
 let page: Page;
 
 beforeAll(async () => {
-  all = await openPatientWorld('patient pages', 24_300);
+  all = await openPatientWorld(await DashboardWorld.shared('patient pages'));
   page = all.page;
 });
 afterAll(async () => all.world.close());

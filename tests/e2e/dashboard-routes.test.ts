@@ -22,6 +22,7 @@ import {
   WALL,
 } from './route-looks.ts';
 import { visitorAtWork } from './visitor-at-work.ts';
+import { byTier } from '../tier.ts';
 
 /** One walk over every page of the app, in a clinic in which every page has something in it. */
 
@@ -87,22 +88,32 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
     await page.locator('#tab-timeline').press('Enter');
     await page.locator('#panel-timeline .proof-line').waitFor();
   }
-  note('marked', await faultsOf(page, isFirst));
+  note('marked', await faultsOf(page));
+  if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
+  // `npm test` sees the other appearances on each person's first page, the long tier on every page.
+  if (!byTier(isFirst, true)) return;
+  note('marked', await faultsOfAppearances(page, isFirst));
   await speak(page, 'ar');
   note('arabic', await faultsInArabic(page));
   await layOut(page, DESK);
-  if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
   await speak(page, 'pseudo');
 }
 
-/** What is wrong with a page in the marked language; it is left as wide as a phone. */
-async function faultsOf(page: Page, isFirst: boolean): Promise<string[]> {
-  const as = (how: string, faults: string[]): string[] => faults.map((fault) => `${how}: ${fault}`);
-  const faults = [
+const as = (how: string, faults: string[]): string[] => faults.map((fault) => `${how}: ${fault}`);
+
+/** Faults of a page in the marked language, at the width of a desk. */
+async function faultsOf(page: Page): Promise<string[]> {
+  return [
     ...as('failed', await page.locator('.failure').allInnerTexts()),
     ...as('not in a locale file', await literals(page, DATA)),
     ...(await tooWide(page, DESK)),
     ...as('broken', await brokenWords(page)),
+  ];
+}
+
+/** Faults that axe finds, and faults in other colours and widths. Leaves the page as wide as a phone. */
+async function faultsOfAppearances(page: Page, isFirst: boolean): Promise<string[]> {
+  const faults = [
     // On a desk there is nothing more than on a phone but the menu, which is the same on all pages of a person.
     ...(await faultsOfAxe(page, isFirst ? {} : COLOURS)),
     ...as('forced colours', await faultsInForcedColours(page)),

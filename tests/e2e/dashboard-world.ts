@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { AxeResults } from 'axe-core';
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
 import { fromHex } from '#crypto';
@@ -20,16 +20,27 @@ import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { personKeysOf } from '../../scripts/devnet/seeded-keys.ts';
 import { viewNodes, waitReady } from '../../scripts/devnet/readiness.ts';
-import { readState } from '../../scripts/devnet/state-file.ts';
+import { readState, requireState } from '../../scripts/devnet/state-file.ts';
 import { bringUp } from '../../scripts/devnet/up.ts';
 import { launchChromium } from './chromium.ts';
 import { say } from './words.ts';
+import { WAIT_MS } from '../tier.ts';
 
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
+async function startNetwork(dataDir: string, seed: string, fromPort: number): Promise<void> {
+  await ensureBuilt();
+  const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
+  await bringUp(dataDir, plan, {
+    fresh: true,
+    io: { out: () => undefined, signal: new AbortController().signal },
+  });
+}
+
 /** Four node processes that serve the built dashboard, and a browser. */
 export class DashboardWorld {
-  readonly #scratch: string;
+  /** Names this file's people in the shared network; undefined when the network is this file's own. */
+  readonly #group: string | undefined;
   readonly dataDir: string;
   readonly #backend: Backend;
   readonly #nodeIds = new Map<string, string>();
@@ -38,35 +49,42 @@ export class DashboardWorld {
   /** What pages said on their consoles that was no mere word: errors, refusals of the policy. */
   readonly complaints: string[] = [];
 
-  private constructor(init: {
-    scratch: string;
-    dataDir: string;
-    backend: Backend;
-    plan: DevnetPlan;
-    browser: Browser;
-  }) {
-    this.#scratch = init.scratch;
-    this.dataDir = init.dataDir;
-    this.#backend = init.backend;
-    this.plan = init.plan;
-    this.browser = init.browser;
+  private constructor(dataDir: string, backend: Backend, browser: Browser, group?: string) {
+    this.#group = group;
+    this.dataDir = dataDir;
+    this.#backend = backend;
+    this.plan = requireState(dataDir).plan;
+    this.browser = browser;
   }
 
+  /** A new network, for tests that stop or add nodes, inspect them, or need an empty ledger. */
   static async open(seed: string, fromPort: number): Promise<DashboardWorld> {
-    await ensureBuilt();
-    const scratch = mkdtempSync(join(tmpdir(), 'phr-dashboard-e2e-'));
-    const dataDir = join(scratch, 'devnet');
-    const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
-    const io = { out: () => undefined, signal: new AbortController().signal };
-    await bringUp(dataDir, plan, { fresh: true, io });
-    const backend = await createNativeBackend();
-    return new DashboardWorld({ scratch, dataDir, backend, plan, browser: await launchChromium() });
+    const dataDir = join(mkdtempSync(join(tmpdir(), 'phr-dashboard-e2e-')), 'devnet');
+    await startNetwork(dataDir, seed, fromPort);
+    return new DashboardWorld(dataDir, await createNativeBackend(), await launchChromium());
+  }
+
+  /**
+   * The network that the files of one run share, one file after the other. Each `group` has its own people, but for the
+   * administrators. An account name may repeat between groups as long as its passphrase differs.
+   */
+  static async shared(group: string): Promise<DashboardWorld> {
+    const dataDir = process.env['PHR_SHARED_NETWORK']!;
+    if (readState(dataDir) === undefined) await startNetwork(dataDir, 'shared', 23_500);
+    return new DashboardWorld(dataDir, await createNativeBackend(), await launchChromium(), group);
   }
 
   async close(): Promise<void> {
     await this.browser.close();
-    if (readState(this.dataDir) !== undefined) await endNodes(this.dataDir);
-    rmSync(this.#scratch, { recursive: true, force: true });
+    if (this.#group !== undefined) return;
+    await endNodes(this.dataDir);
+    rmSync(dirname(this.dataDir), { recursive: true, force: true });
+  }
+
+  #keysOf(name: string): PersonKeys {
+    const isAdministrator = this.plan.nodes.some(({ administrators }) => administrators.includes(name));
+    const isCommon = this.#group === undefined || isAdministrator;
+    return personKeysOf(this.#backend, this.plan.seed, isCommon ? name : `${this.#group} ${name}`);
   }
 
   node(name = 'north'): NodePlan {
@@ -85,7 +103,7 @@ export class DashboardWorld {
     const node = this.node(at);
     const nodeId = await this.nodeId(at);
     const genesis = new Uint8Array(readFileSync(genesisFile(this.dataDir)));
-    const keys = typeof person === 'string' ? personKeysOf(this.#backend, this.plan.seed, person) : person;
+    const keys = typeof person === 'string' ? this.#keysOf(person) : person;
     return createClient({ baseUrl: node.apiUrl, genesis, nodeId, backend: this.#backend, keys });
   }
 
@@ -104,7 +122,7 @@ export class DashboardWorld {
       (await viewNodes(this.dataDir)).flatMap((view) => (view.answers ? [view.status.height] : []));
     const newest = Math.max(...(await heights()));
     const look = async (): Promise<true | undefined> => Math.min(...(await heights())) >= newest || undefined;
-    if (!(await poll(look, { timeoutMs: 60_000 }))) throw new Error(`a node stays below block ${newest}`);
+    if (!(await poll(look, { timeoutMs: WAIT_MS }))) throw new Error(`a node stays below block ${newest}`);
   }
 
   /** Kills nodes without a farewell. */

@@ -21,6 +21,7 @@ import { signalProcess, waitGone } from '../../scripts/devnet/process-table.ts';
 import { genesisFile, prepareDevnet } from '../../scripts/devnet/prepare.ts';
 import { nodeRootOf, personRootOf } from '../../scripts/devnet/seeded-keys.ts';
 import { asNode } from './cuts.ts';
+import { WAIT_MS } from '../tier.ts';
 
 export const NODE_NAMES = ['north', 'east', 'south', 'west'] as const;
 export type NodeName = (typeof NODE_NAMES)[number];
@@ -206,7 +207,7 @@ export class FourNodes {
 export async function until<T>(
   look: () => Promise<T | undefined> | T | undefined,
   what: string,
-  timeoutMs = 180_000,
+  timeoutMs = WAIT_MS,
 ): Promise<T> {
   const found = await poll(async () => await Promise.resolve(look()).catch(() => undefined), { timeoutMs });
   if (found === undefined) throw new Error(`never: ${what}`);

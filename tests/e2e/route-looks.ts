@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { RunOptions } from 'axe-core';
 import type { CDPSession, Page } from 'playwright-core';
+import { WAIT_MS } from '../tier.ts';
 
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
@@ -57,7 +58,7 @@ export async function tooWide(page: Page, width: number): Promise<string[]> {
   // What is drawn is drawn anew for the new width, a moment later.
   return await page
     .waitForFunction((at) => innerWidth === at && document.documentElement.scrollWidth <= at, width, {
-      timeout: 60_000,
+      timeout: WAIT_MS,
     })
     .then(
       () => [],

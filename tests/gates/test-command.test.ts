@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findBrowser } from '../../scripts/browser.ts';
 import { daysAhead, environmentOn, takeDate } from '../../scripts/test-dates.ts';
-import { addTallies, closingLine, NOTHING, tallyOf } from '../../scripts/test-report.ts';
+import { addTallies, closingLine, NOTHING, slowestLines, tallyOf } from '../../scripts/test-report.ts';
+import { filesOfTier, takeTier } from '../../scripts/test-tiers.ts';
 import { ROOT } from './planted-tree.ts';
 
 const file = (status: string, tests: string[]): object => ({
@@ -31,6 +32,7 @@ describe('the count of npm test', () => {
     expect(tallyOf(mixed, 1)).toMatchObject({ passed: 2, failed: 1, skipped: 2 });
     expect(tallyOf(report(true, file('passed', ['passed'])), 0)).toEqual({
       faults: [],
+      files: [],
       passed: 1,
       failed: 0,
       skipped: 0,
@@ -83,6 +85,34 @@ describe('the count of npm test', () => {
     expect(closingLine(tally)).toBe('14 passed, 1 failed');
     expect(tally.faults).toEqual(['a: b']);
     expect(closingLine({ passed: 1, failed: 0, skipped: 2 })).toBe('1 passed, 0 failed, 2 skipped');
+  });
+});
+
+describe('the tiers', () => {
+  const quick = ['tests/unit/a.test.ts', 'tests/unit/b.vite.test.ts', 'tests/property/c.test.ts'];
+  const standard = [...quick, 'tests/unit/d.slow.test.ts', 'tests/e2e/e.test.ts', 'tests/new/f.test.ts'];
+  const long = [...standard, 'tests/unit/g.long.test.ts', 'tests/e2e/h.long.test.ts'];
+
+  it('choose files by folder and name, and each includes the one before', () => {
+    expect(filesOfTier('quick', long)).toEqual(quick);
+    expect(filesOfTier('standard', long)).toEqual(standard);
+    expect(filesOfTier('long', long)).toEqual(long);
+  });
+
+  it('are taken out of what vitest is told', () => {
+    expect(takeTier(['--long', 'history'])).toEqual({ tier: 'long', rest: ['history'] });
+    expect(takeTier(['--quick'])).toEqual({ tier: 'quick', rest: [] });
+    expect(takeTier([])).toEqual({ tier: 'standard', rest: [] });
+  });
+
+  it('end with the twenty slowest files, slowest first', () => {
+    const files = Array.from({ length: 30 }, (_, i) => ({ name: `${i}.test.ts`, ms: i * 1500 }));
+    const lines = slowestLines({ files });
+    expect([lines.length, lines[1], lines[20]]).toEqual([
+      21,
+      '   43.5 s  29.test.ts',
+      '   15.0 s  10.test.ts',
+    ]);
   });
 });
 

@@ -8,30 +8,23 @@ import { fileURLToPath } from 'node:url';
 import { printTable } from './measure.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-const HOURS_MS = 3_600_000;
+/** The tests' time limit is a multiple of this; here it comes to three hours. */
+const WAIT_SECONDS = '1800';
 
-const thorough = (path: string): string[] => [
-  'node_modules/vitest/vitest.mjs',
-  'run',
-  '--project',
-  'thorough',
-  '--testTimeout',
-  String(3 * HOURS_MS),
-  path,
-];
+const vitestOn = (path: string): string[] => ['node_modules/vitest/vitest.mjs', 'run', path];
 
 const PARTS: Readonly<Record<string, { args: string[]; environment: NodeJS.ProcessEnv }>> = {
   seals: { args: ['tests/bench/crypto/seals.ts'], environment: {} },
-  flips: { args: thorough('tests/unit/crypto/bit-flips.test.ts'), environment: { PHR_LONG: '1' } },
+  flips: { args: vitestOn('tests/unit/crypto/bit-flips.slow.test.ts'), environment: { PHR_LONG: '1' } },
   fuzz: {
-    args: thorough('tests/property/crypto/fuzz.test.ts'),
+    args: vitestOn('tests/property/crypto/fuzz.slow.test.ts'),
     environment: { PHR_FUZZ_SECONDS: process.env['PHR_FUZZ_SECONDS'] ?? '60' },
   },
 };
 
 function run(args: readonly string[], environment: NodeJS.ProcessEnv): Promise<number> {
   return new Promise((resolve, reject) => {
-    const env = { ...process.env, ...environment };
+    const env = { ...process.env, PHR_WAIT_SECONDS: WAIT_SECONDS, ...environment };
     const child = spawn(process.execPath, args, { cwd: ROOT, stdio: 'inherit', env });
     child.on('error', reject);
     child.on('close', (code) => resolve(code ?? 1));

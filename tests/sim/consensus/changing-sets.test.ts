@@ -3,9 +3,10 @@ import { SET_SCENARIOS } from './changing-sets.ts';
 import type { SetScenario } from './changing-sets.ts';
 import type { Faults } from './faults.ts';
 import { runSchedule } from './schedule.ts';
+import { byTier } from '../../tier.ts';
 
 const SEED = Number(process.env['SIM_SEED'] ?? 20_261_122);
-const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? 1_200);
+const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(600, 1_200));
 const EACH = Math.ceil(SCHEDULES / Object.keys(SET_SCENARIOS).length);
 /** A planted bug that is not found within this many schedules would pass unnoticed. */
 const PLANTED_SCHEDULES_MAX = 600;

@@ -4,9 +4,10 @@ import { Random } from './random.ts';
 import { runSchedule } from './schedule.ts';
 import type { Outcome } from './schedule.ts';
 import type { Byzantine, Settings, SimSet } from './settings.ts';
+import { byTier } from '../../tier.ts';
 
 const SEED = Number(process.env['SIM_SEED'] ?? 20_261_123);
-const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? 450);
+const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(225, 450));
 /** A planted bug that is not found within this many schedules would pass unnoticed. */
 const PLANTED_SCHEDULES_MAX = 300;
 const FOUR = [0, 1, 2, 3];

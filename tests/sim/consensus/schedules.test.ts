@@ -2,10 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { SIGHTS } from './oracle.ts';
 import type { SimSight } from './oracle.ts';
 import { runSchedule } from './schedule.ts';
+import { byTier } from '../../tier.ts';
 
 const SEED = Number(process.env['SIM_SEED'] ?? 20_261_122);
 const ONLY = process.env['SIM_ONLY'] !== undefined;
-const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? 2_000);
+const SCHEDULES = Number(process.env['SIM_SCHEDULES'] ?? byTier(1_000, 2_000));
 
 const print = (line: string): boolean => process.stdout.write(`${line}\n`);
 

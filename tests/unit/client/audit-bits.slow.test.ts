@@ -4,8 +4,10 @@ import { readCount } from '#consensus/ledger';
 import { ClientError, verifyAudit } from '#node/client';
 import { NOVEMBER, openClinic } from './clinic.ts';
 import type { Clinic } from './clinic.ts';
+import { byTier } from '../../tier.ts';
 
-const TIMEOUT_MS = 300_000;
+/** The long tier changes every byte, `npm test` a sample of them. */
+const BYTE_STEP = byTier(7, 1);
 
 describe('an exported audit', () => {
   let clinic: Clinic;
@@ -39,17 +41,13 @@ describe('an exported audit', () => {
     expect(grantsHeight).toBeGreaterThanOrEqual(height);
   });
 
-  it(
-    'is refused with any one bit changed, in every byte',
-    () => {
-      for (let i = 0; i < file.length; i += 1) {
-        const changed = file.slice();
-        changed[i]! ^= 1 << (i % 8);
-        expect(() => verify(changed), `byte ${i}`).toThrow(ClientError);
-      }
-    },
-    TIMEOUT_MS,
-  );
+  it('is refused with any one bit changed, in every byte', () => {
+    for (let i = 0; i < file.length; i += BYTE_STEP) {
+      const changed = file.slice();
+      changed[i]! ^= 1 << (i % 8);
+      expect(() => verify(changed), `byte ${i}`).toThrow(ClientError);
+    }
+  });
 
   it('cannot leave a grant out, swap two, or show those of another patient', async () => {
     const { network, bob } = clinic;

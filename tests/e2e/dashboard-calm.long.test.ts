@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { eventually, serveFake } from '../unit/dashboard/harness.ts';
-import { go, signIn } from './dashboard-world.ts';
+import { DashboardWorld, go, signIn } from './dashboard-world.ts';
 import { openPatientWorld, PASSPHRASE } from './dashboard-patient-world.ts';
 import type { PatientWorld } from './dashboard-patient-world.ts';
 import { HOME_BYTES_MAX, HOME_SOURCES, LoadPath } from '../unit/dashboard-app/load-path.ts';
@@ -11,7 +11,7 @@ import { say } from './words.ts';
 let all: PatientWorld;
 
 beforeAll(async () => {
-  all = await openPatientWorld('calm pages', 24_500);
+  all = await openPatientWorld(await DashboardWorld.open('calm pages', 24_500));
 });
 afterAll(async () => all.world.close());
 

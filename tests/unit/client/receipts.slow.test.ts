@@ -24,9 +24,10 @@ import type { Hit, ProxyAnswerItem, SharedOpening } from '#node/client';
 import { everything, failure, NOVEMBER, openClinic, readings } from './clinic.ts';
 import type { Clinic } from './clinic.ts';
 import { FakeNetwork } from './fake-node.ts';
+import { byTier } from '../../tier.ts';
 
-/** Some thousand verifications, on a machine that does other things as well. */
-const FLIPS_TIMEOUT_MS = 300_000;
+/** The long tier changes every byte, `npm test` a sample of them. */
+const BYTE_STEP = byTier(7, 1);
 
 /** The parts of a proof file, to be put together differently. */
 interface Parts {
@@ -95,17 +96,13 @@ describe('a receipt', () => {
     expect(text(receipt)).toContain(toHex(maria.keys.id));
   });
 
-  it(
-    'is refused with any one bit changed, in every byte',
-    () => {
-      for (let i = 0; i < receipt.length; i += 1) {
-        const changed = receipt.slice();
-        changed[i]! ^= 1 << (i % 8);
-        expect(() => verify(changed), `byte ${i}`).toThrow(ClientError);
-      }
-    },
-    FLIPS_TIMEOUT_MS,
-  );
+  it('is refused with any one bit changed, in every byte', () => {
+    for (let i = 0; i < receipt.length; i += BYTE_STEP) {
+      const changed = receipt.slice();
+      changed[i]! ^= 1 << (i % 8);
+      expect(() => verify(changed), `byte ${i}`).toThrow(ClientError);
+    }
+  });
 
   it('is refused with a bit of its proof changed and the file written down anew', () => {
     const parts = partsOf(receipt);

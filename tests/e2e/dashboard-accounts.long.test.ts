@@ -16,7 +16,7 @@ let code: string;
 let person: string;
 
 beforeAll(async () => {
-  world = await DashboardWorld.open('dashboard accounts', 24_100);
+  world = await DashboardWorld.shared('accounts');
 });
 afterAll(async () => world.close());
 

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CATEGORIES } from '#node/records';
 import { letterPdf } from '../../scripts/devnet/scenario/clinic-documents.ts';
 import { poll } from '../../scripts/devnet/poll.ts';
-import { HANGING_MS } from './chromium.ts';
-import { go, signIn } from './dashboard-world.ts';
+import { WAIT_MS } from '../tier.ts';
+import { DashboardWorld, go, signIn } from './dashboard-world.ts';
 import { openPatientWorld, PASSPHRASE } from './dashboard-patient-world.ts';
 import type { PatientWorld } from './dashboard-patient-world.ts';
 import { hit, keyboardOf } from './keyboard.ts';
@@ -31,7 +31,7 @@ let page: Page;
 
 beforeAll(async () => {
   writeFileSync(file, bytes);
-  all = await openPatientWorld('uploads', 28_300);
+  all = await openPatientWorld(await DashboardWorld.open('uploads', 28_300));
   ({ page } = all);
 });
 
@@ -84,7 +84,7 @@ describe('a document of 40 MB in the browser', () => {
             .catch(() => undefined);
         return undefined;
       },
-      { timeoutMs: HANGING_MS },
+      { timeoutMs: WAIT_MS },
     );
     expect(done).toBe(true);
     expect(await page.locator('.commit-line').innerText()).toMatch(/Stored at [234] of 4 institutions/);
@@ -306,6 +306,6 @@ async function unlock(): Promise<void> {
       const isOpen = !(await page.locator('#locked-title').isVisible());
       return isOpen || (await page.locator('.dialog .failure').isVisible()) ? true : undefined;
     },
-    { timeoutMs: HANGING_MS },
+    { timeoutMs: WAIT_MS },
   );
 }

@@ -41,9 +41,10 @@ import {
   watch,
 } from '../../unit/crypto/cast.ts';
 import { fc, SEED } from '../../seeded.ts';
+import { byTier } from '../../tier.ts';
 
 /** Time-boxed: seconds a decoder, `PHR_FUZZ_SECONDS` for a long run; the seed is printed with a failure. */
-const SECONDS = Number(process.env['PHR_FUZZ_SECONDS'] ?? 1);
+const SECONDS = Number(process.env['PHR_FUZZ_SECONDS'] ?? byTier(0.3, 1));
 
 const laboratory = compartmentOf();
 const sealed = await sealFor([laboratory, compartmentOf({ category: 'imaging' })], bytesOf('a record'));

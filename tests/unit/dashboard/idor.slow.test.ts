@@ -117,7 +117,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /advice': { ...nobodys('GET /advice'), isByAsker: true },
   'POST /advice': { ...nobodys('POST /advice', 204), isByAsker: true },
   'POST /advice/read': { ...nobodys('POST /advice/read'), isByAsker: true },
-  // This node has no mail server; tests/unit/dashboard/mailing.test.ts has one.
+  // This node has no mail server; tests/unit/dashboard/mailing.slow.test.ts has one.
   'GET /mail': nobodys('GET /mail'),
   'POST /mail': nobodys('POST /mail', 404),
   'POST /mail/confirmation': nobodys('POST /mail/confirmation', 404),

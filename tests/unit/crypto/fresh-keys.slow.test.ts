@@ -1,9 +1,10 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { decodeRecordHeader, sealBox, sealRecord, toHex, utf8, writerKit, type Backend } from '#crypto';
 import { alice, bob, CHAIN, bytesOf, compartmentOf, maria, nativeBackend, watch } from './cast.ts';
+import { byTier } from '../../tier.ts';
 
-/** 10^4 here, 10^6 with `npm run long:crypto seals` (tests/bench/crypto/seals.ts). */
-const SEALS = 10_000;
+/** A million with `npm run long:crypto seals` (tests/bench/crypto/seals.ts). */
+const SEALS = byTier(1_000, 10_000);
 
 /** Bodies through Web Crypto, where keys and nonces can be seen; tests/vectors show that both ciphers give the same. */
 const { bodies: _bodies, ...webBackend } = nativeBackend;
@@ -49,7 +50,7 @@ afterEach(() => {
 });
 
 describe('keys and nonces', () => {
-  it('never repeat as a pair, and neither do capsules, over ten thousand seals', async () => {
+  it('never repeat as a pair, and neither do capsules, over many seals', async () => {
     const pairs = watchCipher();
     const capsules = new Set<string>();
     const commitments = new Set<string>();

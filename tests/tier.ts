@@ -1,0 +1,13 @@
+/** What differs between `npm test` and `npm run test:long`, and between a developer's machine and CI. */
+
+const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
+
+/** The size of a matrix or the number of random cases: small in `npm test`, full in `npm run test:long`. */
+export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard);
+
+/**
+ * How long a test waits for a condition before it fails. No test measures speed by it. A developer wants to see a failure
+ * soon; unattended runs may be on an overloaded machine. `PHR_WAIT_SECONDS` overrides both.
+ */
+export const WAIT_MS =
+  Number(process.env['PHR_WAIT_SECONDS'] ?? (IS_LONG || process.env['CI'] !== undefined ? 180 : 30)) * 1000;
