@@ -6,7 +6,6 @@ import { administratorOf, advanced } from '../../unit/client/changing-clinic.ts'
 import { openClinic } from '../../unit/client/clinic.ts';
 import type { Clinic } from '../../unit/client/clinic.ts';
 import { fc } from '../../seeded.ts';
-import { byTier } from '../../tier.ts';
 
 const CATEGORIES = ['vital-signs', 'laboratory', 'study-heart'];
 const MONTHS = ['1931-02', '1999-12', '2019', '2026-11', '2026-12', '2031-05', 'all'];
@@ -142,7 +141,7 @@ test('the same is found on the device and by questions, whoever wrote it, when, 
         expect(shownBy(life)).toEqual(shownBy(asked));
       }
     }),
-    { numRuns: byTier(2, 5), seed: 14, endOnFailure: true },
+    { numRuns: 5, seed: 14, endOnFailure: true },
   );
   expect(mixed).toBeGreaterThan(2);
 });
