@@ -114,11 +114,6 @@ export function prepared(
   return { resource: init.bytes, category, month, keywords };
 }
 
-export async function upload(self: Self, records: readonly UploadRecord[]): Promise<UploadedRecord[]> {
-  const { client, patient, options } = self;
-  return await client.records.upload({ patient, records }, options);
-}
-
 /** Leaves out what is in the record already, byte for byte; its progress is that of the whole file, not of a batch. */
 export async function uploadOnce(
   self: Self,
