@@ -19,7 +19,7 @@ const SWITCH_URL = new URL('switch.ts', import.meta.url).href;
  */
 const TEST_FOLDERS = ['tests/unit/crypto', 'tests/property/crypto', 'tests/vectors/crypto'];
 const NOT_ASKED = [
-  'tests/unit/crypto/bit-flips.slow.test.ts',
+  'tests/unit/crypto/bit-flips.long.test.ts',
   'tests/unit/crypto/bundle.test.ts',
   'tests/unit/crypto/fresh-keys.slow.test.ts',
   'tests/unit/crypto/line-coverage.long.test.ts',

@@ -15,7 +15,7 @@ const vitestOn = (path: string): string[] => ['node_modules/vitest/vitest.mjs', 
 
 const PARTS: Readonly<Record<string, { args: string[]; environment: NodeJS.ProcessEnv }>> = {
   seals: { args: ['tests/bench/crypto/seals.ts'], environment: {} },
-  flips: { args: vitestOn('tests/unit/crypto/bit-flips.slow.test.ts'), environment: { PHR_LONG: '1' } },
+  flips: { args: vitestOn('tests/unit/crypto/bit-flips.long.test.ts'), environment: { PHR_LONG: '1' } },
   fuzz: {
     args: vitestOn('tests/property/crypto/fuzz.slow.test.ts'),
     environment: { PHR_FUZZ_SECONDS: process.env['PHR_FUZZ_SECONDS'] ?? '60' },
