@@ -1,6 +1,6 @@
 /** What differs between `npm test` and `npm run test:long`, and between a developer's machine and CI. */
 
-const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
+export const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
 
 /** The size of a matrix or the number of random cases: small in `npm test`, full in `npm run test:long`. */
 export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard);

@@ -22,7 +22,7 @@ import {
   WALL,
 } from './route-looks.ts';
 import { visitorAtWork } from './visitor-at-work.ts';
-import { byTier } from '../tier.ts';
+import { IS_LONG } from '../tier.ts';
 
 /** One walk over every page of the app, in a clinic in which every page has something in it. */
 
@@ -91,7 +91,7 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
   note('marked', await faultsOf(page));
   if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
   // `npm test` sees the other appearances on each person's first page, the long tier on every page.
-  if (!byTier(isFirst, true)) return;
+  if (!isFirst && !IS_LONG) return;
   note('marked', await faultsOfAppearances(page, isFirst));
   await speak(page, 'ar');
   note('arabic', await faultsInArabic(page));
@@ -170,7 +170,7 @@ describe('every route', () => {
     expect(printed).toBe(8);
   });
 
-  visitorAtWork(() => world);
+  if (IS_LONG) visitorAtWork(() => world);
 
   it('would be found out: axe objects to what is wrong on a phone and in the dark', async () => {
     const page = await world.inEnglish(null);
@@ -188,9 +188,7 @@ describe('every route', () => {
   });
 });
 
-describe('people at work', () => {
-  rolesAtWork(() => world);
-});
+if (IS_LONG) describe('people at work', () => rolesAtWork(() => world));
 
 describe('over all of it', () => {
   it('and no page complained, or was refused anything by its own policy', () => {
