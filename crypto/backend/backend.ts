@@ -1,6 +1,6 @@
 /**
  * The seam between the scheme and the libraries that do the arithmetic. Both implementations give the same bytes
- * and the same verdicts on every input (tests/property/crypto/backends.test.ts).
+ * and the same verdicts on every input (tests/property/crypto/backends.slow.test.ts).
  */
 
 /** One term of a sum: `coefficient * point`; the coefficient may be any integer and is taken mod l. */

@@ -188,9 +188,9 @@ describe('every route', () => {
   });
 });
 
-if (IS_LONG) describe('people at work', () => rolesAtWork(() => world));
-
 describe('over all of it', () => {
+  if (IS_LONG) rolesAtWork(() => world);
+
   it('and no page complained, or was refused anything by its own policy', () => {
     expect(world.complaints).toEqual([]);
   });

@@ -18,7 +18,7 @@ describe('tests/asvs.json', () => {
 describe('the gate over it', () => {
   const SAMPLE = '7.2.3';
   const CODE = 'dashboard/security/sessions.ts';
-  const FILE = 'tests/unit/dashboard/sessions.test.ts';
+  const FILE = 'tests/unit/dashboard/sessions.slow.test.ts';
   const SOUND: AsvsRow = {
     id: SAMPLE,
     status: 'met',
