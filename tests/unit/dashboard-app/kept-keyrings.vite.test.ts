@@ -151,6 +151,8 @@ it('a patient’s key information is there at once while nothing has changed, an
   rows.clear();
   atNode.clear();
   const { network } = await openClinic();
+  // The stored page is valid for one calendar day, so the clock must not pass midnight.
+  vi.setSystemTime(network.timeMs);
   const keys = network.person('maria');
   const write = async (text: string): Promise<void> => {
     const resource = utf8(JSON.stringify({ resourceType: 'AllergyIntolerance', code: { text } }));
