@@ -21,15 +21,15 @@ export const TIME_MS_MAX = 2 ** 48;
 export const SIGNATURE_BYTES = 64;
 
 /** Rises with a version of the ledger's rules that changes what readers decode, so that an older one sees why it can not. */
-export const HEADER_VERSION = 2;
+export const HEADER_VERSION = 3;
 
 /** The only certificate form so far: Ed25519 signatures in the order of the bitmap. */
 export const CERTIFICATE_SCHEME_ED25519 = 1;
 
 /** A block header. All hashes 32 bytes; it does not name the round, so a re-proposal keeps its hash. */
 export interface Header {
-  /** 2 since words of records are in their anchors alone, see `headerVersionAt` of the ledger. */
-  readonly version: 1 | 2;
+  /** Follows the version of the ledger's rules, see `headerVersionAt`. */
+  readonly version: 1 | 2 | 3;
   readonly chainId: Uint8Array;
   readonly height: number;
   readonly parentHash: Uint8Array;
@@ -153,7 +153,7 @@ export function decodeHeader(bytes: Uint8Array): Header {
   if (version > HEADER_VERSION) throw new ConsensusError('version-unknown', `header version ${version}`);
   asArray(fields, 12, 12, 'header');
   return {
-    version: version === 1 ? 1 : HEADER_VERSION,
+    version: version === 1 || version === 2 ? version : HEADER_VERSION,
     chainId: asHash(fields[1], 'chainId'),
     height: asInteger(fields[2], 1, HEIGHT_MAX, 'height'),
     parentHash: asHash(fields[3], 'parentHash'),

@@ -6,6 +6,7 @@ export { attachmentsOf, personConcerned } from './attachments.ts';
 export { checkEvidence, decodeNodeEvidence, encodeNodeEvidence, faultOf } from './block-evidence.ts';
 export type { EvidenceOfBlock, NodeEvidence } from './block-evidence.ts';
 export * from './bounds.ts';
+export { hasBoxSince, inChargeKeys, inChargeOf, needsGift, readerKeys, wasGivenKeys } from './readers.ts';
 export { readRecoverable } from './recovery-phase.ts';
 export type { Recoverable } from './recovery-phase.ts';
 export { emergencyPhase, isServed, readReleasable, verdictOf } from './emergency-phase.ts';

@@ -16,15 +16,16 @@ export function signKeyChange(
   return signTagged(backend, DOMAIN.keyChange, keyChangeBytes(chainId, person, keys), newSecretKey);
 }
 
-/** The counterpart of `signKeyChange`. Never throws. */
+/** The counterpart of `signKeyChange`; `signer` is the former key where that vouches for the new ones. Never throws. */
 export function verifyKeyChange(
   backend: Backend,
   chainId: Uint8Array,
   person: Uint8Array,
   keys: PublicKeys,
   signature: Uint8Array,
+  signer: Uint8Array = keys.sign,
 ): boolean {
-  return verifyTagged(backend, DOMAIN.keyChange, keyChangeBytes(chainId, person, keys), signature, keys.sign);
+  return verifyTagged(backend, DOMAIN.keyChange, keyChangeBytes(chainId, person, keys), signature, signer);
 }
 
 function deviceConsentBytes(chainId: Uint8Array, patient: Uint8Array, keys: PublicKeys): Uint8Array {

@@ -32,6 +32,7 @@ export const REFUSAL_CODES = [
   'assignment-unknown',
   'too-many-custodians',
   'recipient-not-allowed',
+  'not-a-reader',
   'duplicate',
   'receipt-invalid',
   'receipts-too-few',

@@ -17,7 +17,7 @@ export type { AdviceNote, AdviceThread } from './sharing/advice.ts';
 export { Care } from './sharing/care.ts';
 export { letterIn, LETTER_MESSAGE_LENGTH_MAX } from './sharing/covering-letter.ts';
 export type { CoveringLetter } from './sharing/covering-letter.ts';
-export type { EnrolDeviceInit } from './sharing/care.ts';
+export type { EnrolDeviceInit, Reader } from './sharing/care.ts';
 export { Chain } from './proven/chain.ts';
 export { decodeCertified } from './proven/certified-blocks.ts';
 export type { CertifiedBlock } from './proven/certified-blocks.ts';

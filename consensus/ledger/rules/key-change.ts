@@ -1,7 +1,16 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import type { PublicKeys } from '#crypto';
 import { KEY_CHANGES_MAX, RECOVERY_WINDOW_MS } from '../bounds.ts';
-import { readCustodians, readFormerKeys, readPerson, readRecovery, STATE } from '../schema/index.ts';
+import { verifyKeyChange } from '../key-change.ts';
+import {
+  readCustodians,
+  readFormerKeys,
+  readPerson,
+  readRecoveredHeight,
+  readRecovery,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
 import type { Person, Recovery } from '../schema/index.ts';
 import { putPerson } from './person.ts';
 import { includesId, isInOffice, isPatientOrGuardian, refuse, require } from './rule.ts';
@@ -15,6 +24,11 @@ const rotateKeys: Rule<'person.rotate-keys'> = (run, { body }) => {
   const { state, sender } = run;
   requireFreshKeys(run, sender, body.keys);
   const recovery = readRecovery(state.get, sender.id);
+  if (run.rules >= RULES.readers) {
+    // The keys before the last recovery are two changes back now, and can vouch no more.
+    const height = readRecoveredHeight(state.get, sender.id);
+    STATE.recovered.write(state, sender.id, { height, previous: height });
+  }
   if (recovery?.status === 'open') close(run, recovery, 'vetoed');
   replaceKeys(run, sender, body.keys);
   return outcome(run, sender);
@@ -30,6 +44,10 @@ const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
   require(isKnown, 'wrong-status', { status: person.status });
   require(readRecovery(state.get, person.id)?.status !== 'open', 'recovery-open');
   requireFreshKeys(run, person, body.keys);
+  if (run.rules >= RULES.readers && STATE.recovered.read(state.get, person.id) === undefined) {
+    const height = readRecoveredHeight(state.get, person.id);
+    STATE.recovered.write(state, person.id, { height, previous: height });
+  }
   putRecovery(run, {
     person: person.id,
     keys: body.keys,
@@ -68,9 +86,35 @@ const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
   const { finishFromMs } = recovery;
   require(context.timeMs >= finishFromMs, 'window-open', { finishFromMs });
   requireFreshKeys(run, person, recovery.keys);
+  if (run.rules >= RULES.readers) {
+    const previous = readRecoveredHeight(run.state.get, person.id);
+    STATE.recovered.write(run.state, person.id, { height: context.height, previous });
+  }
   close(run, recovery, 'finished');
   replaceKeys(run, person, recovery.keys);
   return outcome(run, person);
+};
+
+/**
+ * Whoever got the former keys back, from a deposit or a recovery code, is a reader wherever those keys were one. Only the
+ * keys that the latest recovery replaced can vouch: older ones may have been replaced because others had them.
+ */
+const proveRecovery: Rule<'recovery.prove'> = (run, { body }) => {
+  const { backend, state, sender, context } = run;
+  const recovered = STATE.recovered.read(state.get, sender.id);
+  const former = readFormerKeys(state.get, sender.id).at(-1);
+  if (recovered === undefined || former === undefined || recovered.height === recovered.previous)
+    refuse('recovery-unknown');
+  require(verifyKeyChange(
+    backend,
+    context.chainId,
+    sender.id,
+    sender.keys,
+    body.signature,
+    former.sign,
+  ), 'keys-invalid');
+  STATE.recovered.write(state, sender.id, { height: recovered.previous, previous: recovered.previous });
+  return outcome(run, sender);
 };
 
 function personOf({ state }: Run, id: Uint8Array): Person {
@@ -126,4 +170,5 @@ export const KEY_CHANGE_RULES = {
   'recovery.start': startRecovery,
   'recovery.veto': vetoRecovery,
   'recovery.finish': finishRecovery,
+  'recovery.prove': proveRecovery,
 };

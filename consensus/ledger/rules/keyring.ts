@@ -1,12 +1,24 @@
 import { equalBytes, toHex } from '#crypto';
-import { readKitSerial, readPerson, STATE } from '../schema/index.ts';
+import { hasBoxSince, inChargeOf, needsGift } from '../readers.ts';
+import {
+  readCustodians,
+  readKitSerial,
+  readPerson,
+  readRestartHeight,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
 import type { KeyringBody, KeyringPlace } from '../schema/index.ts';
 import {
   allDistinct,
+  includesId,
+  isInOffice,
   isPatientOrCustodian,
+  isReader,
   require,
   requirePatient,
   requirePatientOrCustodian,
+  requireReader,
 } from './rule.ts';
 import type { Rule, Run } from './rule.ts';
 
@@ -19,12 +31,17 @@ const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
   const { state, sender, context } = run;
   requirePatient(run, body.patient);
   requirePatientOrCustodian(run, body.patient);
+  const isGuarded = run.rules >= RULES.readers;
+  if (isGuarded && !isReader(run, body.patient, sender.id)) restart(run, body);
   const recipients = body.entries.map(({ recipient }) => recipient);
   require(allDistinct(recipients), 'duplicate', { field: 'recipient' });
   for (const recipient of recipients) {
-    require(mayHoldKeys(run, body.patient, recipient), 'recipient-not-allowed', {
-      recipient: toHex(recipient),
-    });
+    const isAllowed =
+      mayHoldKeys(run, body.patient, recipient) &&
+      (!isGuarded ||
+        equalBytes(recipient, sender.id) ||
+        !needsGift(state.get, body.patient, recipient, context.timeMs));
+    require(isAllowed, 'recipient-not-allowed', { recipient: toHex(recipient) });
   }
   renewKits(run, body);
   for (const { recipient, box } of body.entries) {
@@ -37,6 +54,51 @@ const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
     });
   }
   return { patient: body.patient, persons: recipients, audit: {} };
+};
+
+/**
+ * A recovered patient begins with keys of her own when no reader is left to give her any. Earlier boxes and devices count
+ * no more, and each doctor's client waits for that doctor to confirm who she is.
+ */
+function restart(run: Run, { patient, entries }: KeyringBody): void {
+  const { state, sender, context } = run;
+  const isAlone = !inChargeOf(state.get, patient, context.timeMs).some(
+    (id) => isInOffice(run, id) && isReader(run, patient, id),
+  );
+  const isToHerself = entries.some(({ recipient }) => equalBytes(recipient, patient));
+  require(equalBytes(sender.id, patient) && isAlone && isToHerself, 'not-a-reader');
+  STATE.keyringRestart.write(state, patient, { height: context.height });
+}
+
+/**
+ * Makes somebody who is in charge a reader. A recovered patient may also get her keys back from a doctor who had them
+ * during an earlier assignment and is assigned again.
+ */
+const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
+  const { state, sender, context } = run;
+  const { patient, recipient, box, kitSerial } = body;
+  requirePatient(run, patient);
+  const isReturningDoctor =
+    equalBytes(recipient, patient) &&
+    includesId(readCustodians(state.get, patient), sender.id) &&
+    hasBoxSince(state.get, patient, sender.id, 0);
+  if (!isReturningDoctor) requireReader(run, patient);
+  const person = readPerson(state.get, recipient);
+  const isAllowed =
+    person?.status === 'active' &&
+    equalBytes(person.keys.sign, body.recipientKey) &&
+    isPatientOrCustodian(run, patient, recipient);
+  require(isAllowed, 'recipient-not-allowed', { recipient: toHex(recipient) });
+  const current = readKitSerial(state.get, patient);
+  require(kitSerial <= current, 'kit-serial-wrong', { current, given: kitSerial });
+  const place = placeOf(sender.id, patient, recipient);
+  STATE.keyring.write(state, patient, recipient, place, {
+    box,
+    by: sender.id,
+    kitSerial,
+    height: context.height,
+  });
+  return { patient, persons: [recipient], audit: { subject: recipient } };
 };
 
 function placeOf(sender: Uint8Array, patient: Uint8Array, recipient: Uint8Array): KeyringPlace {
@@ -61,9 +123,11 @@ function mayHoldKeys(run: Run, patient: Uint8Array, recipient: Uint8Array): bool
   const holder = readPerson(run.state.get, recipient);
   if (holder?.status !== 'active') return false;
   if (holder.role !== 'device') return isPatientOrCustodian(run, patient, recipient);
-  return holder.owner !== null && equalBytes(holder.owner, patient);
+  const isHers = holder.owner !== null && equalBytes(holder.owner, patient);
+  return isHers && holder.registeredHeight >= readRestartHeight(run.state.get, patient);
 }
 
 export const KEYRING_RULES = {
   'keyring.update': updateKeyring,
+  'keyring.give': giveKeys,
 };

@@ -3,6 +3,7 @@ import type { Backend } from '#crypto';
 import type { Genesis } from '../genesis.ts';
 import type { Facts, RefusalCode } from '../ledger-error.ts';
 import type { Overlay } from '../overlay.ts';
+import { wasGivenKeys } from '../readers.ts';
 import {
   LIST,
   readCount,
@@ -151,6 +152,19 @@ export function requirePatientOrGuardian(run: Run, patient: Uint8Array): void {
 /** The sender must be the patient or a custodian. @throws Refused */
 export function requirePatientOrCustodian(run: Run, patient: Uint8Array): void {
   require(isPatientOrCustodian(run, patient, run.sender.id), 'not-permitted');
+}
+
+/** True when `id` is in charge of the patient and was given her keys, see `../readers.ts`. */
+export function isReader(run: Run, patient: Uint8Array, id: Uint8Array): boolean {
+  return (
+    isPatientOrCustodian(run, patient, id) && wasGivenKeys(run.state.get, patient, id, run.context.timeMs)
+  );
+}
+
+/** The sender must be a reader. @throws Refused */
+export function requireReader(run: Run, patient: Uint8Array): void {
+  requirePatientOrCustodian(run, patient);
+  require(isReader(run, patient, run.sender.id), 'not-a-reader');
 }
 
 /** Puts `item` at the end of a counted list and gives its place. */

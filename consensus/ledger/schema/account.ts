@@ -8,6 +8,7 @@ import type { Id } from './field.ts';
 import { itsPatient, kind } from './kind.ts';
 import type { BodyOf } from './kind.ts';
 import { PERSON_ROLES, readPerson } from './person.ts';
+import { RULES } from './rule-versions.ts';
 
 export const RECOVERY_STATUSES = ['open', 'vetoed', 'finished'] as const;
 
@@ -44,6 +45,8 @@ export const ACCOUNT_KINDS = {
   'recovery.start': kind({ by: ['administrator'], body: { person: idShape, ...newKeys } }),
   'recovery.veto': kind({ by: PERSON_ROLES, priority: true, body: { person: idShape } }),
   'recovery.finish': kind({ by: ['administrator'], body: { person: idShape } }),
+  /** The keys from before the latest recovery vouch for the present ones: the same person holds both. */
+  'recovery.prove': kind({ by: PERSON_ROLES, since: RULES.readers, body: { signature: signatureShape } }),
 };
 export type RotateKeysBody = BodyOf<(typeof ACCOUNT_KINDS)['person.rotate-keys']>;
 
@@ -68,6 +71,8 @@ export const ACCOUNT_STATE = {
     /** Who vetoed or finished it. */
     decidedBy: idOrNull,
   }),
+  /** See `readRecoveredHeight`. `previous` is the value that `recovery.prove` restores. */
+  recovered: at<[person: Id]>('recovered', 1).holds(32, { height: heightShape, previous: heightShape }),
   /** A patient's wish to belong to another institution; there is one at a time, and none once that has received her. */
   move: at<[person: Id]>('move', 1).holds(256, {
     person: idShape,
@@ -87,6 +92,24 @@ export const readMove = ACCOUNT_STATE.move.read;
 /** Oldest first. */
 export const readFormerKeys = (get: Get, person: Id): FormerKeys[] =>
   ACCOUNT_STATE.keyHistory.read(get, person)?.former ?? [];
+
+/**
+ * The block in which administrators last replaced a person's keys without the former keys vouching for the new ones; 0 if
+ * they never did. Whatever the person was entrusted with up to that block says nothing about who holds the account now.
+ *
+ * Rules before version 4 did not record it. For a person who had a recovery then, the last change of keys stands in.
+ * Needs `recoveredKeys`.
+ */
+export function readRecoveredHeight(get: Get, person: Id): number {
+  const recorded = ACCOUNT_STATE.recovered.read(get, person);
+  if (recorded !== undefined) return recorded.height;
+  if (readRecovery(get, person) === undefined) return 0;
+  return readFormerKeys(get, person).at(-1)?.untilHeight ?? 0;
+}
+
+/** The state keys that `readRecoveredHeight` reads. */
+export const recoveredKeys = (person: Id): Uint8Array[] =>
+  [ACCOUNT_STATE.recovered, ACCOUNT_STATE.recovery, ACCOUNT_STATE.keyHistory].map(({ key }) => key(person));
 
 /**
  * The keys (32 bytes each) with which something of the block `height` may be signed: one, or two in a block that

@@ -7,6 +7,7 @@ import { countShape, heightShape, SMALL } from './field.ts';
 import type { Id } from './field.ts';
 import { itsPatient, kind } from './kind.ts';
 import type { BodyOf } from './kind.ts';
+import { RULES } from './rule-versions.ts';
 
 /** Whose box it is: the recipient's own, the patient's to somebody else, or of another who is in charge of her. */
 export const KEYRING_PLACES = ['own', 'patient', 'custodian'] as const;
@@ -25,6 +26,20 @@ export const KEYRING_KINDS = {
     },
     about: itsPatient,
   }),
+  /** The deliberate act that makes a guardian or a recovered account a reader. */
+  'keyring.give': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.readers,
+    body: {
+      patient: idShape,
+      recipient: idShape,
+      /** The recipient's signing key, so that a gift that was held back cannot reach keys that came later. */
+      recipientKey: idShape,
+      box: linkShape,
+      kitSerial: countShape,
+    },
+    about: itsPatient,
+  }),
 };
 export type KeyringBody = BodyOf<(typeof KEYRING_KINDS)['keyring.update']>;
 
@@ -36,11 +51,21 @@ export const KEYRING_STATE = {
     kitSerial: orNull(countShape),
     height: heightShape,
   }),
+  /** See `readRestartHeight`. */
+  keyringRestart: at<[patient: Id]>('keyring-restart', 1).holds(16, { height: heightShape }),
   kits: at<[patient: Id]>('kits', 1).holds(16, { serial: countShape }),
   kitSince: at<[patient: Id, serial: number]>('kit-since', 2).holds(16, { height: heightShape }),
 };
 export type KeyringEntry = EntryOf<typeof KEYRING_STATE.keyring>;
 export const readKeyring = KEYRING_STATE.keyring.read;
+
+/** Every box that is sealed to one recipient. */
+export const readKeyringEntries = (get: Get, patient: Id, recipient: Id): KeyringEntry[] =>
+  KEYRING_PLACES.flatMap((place) => readKeyring(get, patient, recipient, place) ?? []);
+
+/** The block in which a recovered patient last began with keys that nobody gave her; 0 if she never did. */
+export const readRestartHeight = (get: Get, patient: Id): number =>
+  KEYRING_STATE.keyringRestart.read(get, patient)?.height ?? 0;
 
 /** The serial that a patient's writer kits have now; 0 before the first renewal. */
 export const readKitSerial = (get: Get, patient: Id): number =>

@@ -16,7 +16,7 @@ import type { BodyOf } from './kind.ts';
  * `run.rules >= n` for it: a block is judged by the version of its own height, for good. LEDGER.md lists what each
  * version changed.
  */
-export const RULES_KNOWN = 3;
+export const RULES_KNOWN = 4;
 
 /** What a version brought, for the rules that ask for it. */
 export const RULES = {
@@ -26,6 +26,10 @@ export const RULES = {
   wordsInAnchors: 3,
   /** A device's records may stand until it replaces them. */
   provisionalRecords: 3,
+  /** Only readers seal a patient's keys, and a guardian or a recovered account becomes one only by `keyring.give`. */
+  readers: 4,
+  /** A running grant is extended to later key generations by `grant.extend`. */
+  runningGrants: 4,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);
@@ -69,5 +73,8 @@ export function rulesAt(get: Get, height: number): number {
 }
 
 /** Of the header at a height: a program that would not find what newer rules wrote shall not be able to read it. */
-export const headerVersionAt = (get: Get, height: number): Header['version'] =>
-  rulesAt(get, height) >= RULES.wordsInAnchors ? 2 : 1;
+export function headerVersionAt(get: Get, height: number): Header['version'] {
+  const rules = rulesAt(get, height);
+  if (rules >= RULES.readers) return 3;
+  return rules >= RULES.wordsInAnchors ? 2 : 1;
+}

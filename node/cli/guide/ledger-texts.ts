@@ -67,6 +67,10 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalCode, Text>> = {
     'A key was addressed to somebody who may not hold it.',
     'Address it to the patient, a doctor in charge or a device.',
   ],
+  'not-a-reader': [
+    "The sender has not been given the keys to this patient's record.",
+    'Ask the patient or a doctor in charge to give you the keys.',
+  ],
   duplicate: ['Something is listed twice.', 'List it once.'],
   'receipt-invalid': [
     'A storage receipt was not signed by the node it names.',

@@ -2,22 +2,23 @@ import { derivePersonKeys, equalBytes } from '#crypto';
 import type { PersonKeys, PublicKeys } from '#crypto';
 import {
   KEYRING_PLACES,
-  readCovers,
-  readCustodians,
   readFormerKeys,
-  readGuardians,
-  readKeyring,
+  readKeyringEntries,
   readPerson,
   readRecovery,
   readRecoverySharing,
+  recoveredKeys,
+  signKeyChange,
+  STATE,
   stateKeys,
 } from '#consensus/ledger';
-import type { Get, KeyringEntry, Recovery } from '#consensus/ledger';
+import type { Recovery } from '#consensus/ledger';
 import { CATEGORIES } from '#node/records';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
+import { recipientsOf } from '../keyring/keyring-recipients.ts';
 import { dealRecovery, gatherRoot } from './recovery-deposit.ts';
 import type { FalseRelease } from '../sharing/release-gathering.ts';
 import { keysUnderId } from './former-keys.ts';
@@ -74,6 +75,7 @@ export class Recoveries {
   ): Promise<Resealed & { readonly former: PersonKeys; readonly liars: readonly FalseRelease[] }> {
     const { keys, state } = this.#connection;
     const { keys: former, liars } = await gatherRoot(this.#connection, passphrase, options);
+    await this.#prove(former, options);
     const { get } = await state.read([stateKeys.person(keys.id)], options);
     if (readPerson(get, keys.id)?.role !== 'patient') return { former, categories: [], height: null, liars };
     return { former, ...(await this.#sealAnew(former, options)), liars };
@@ -89,10 +91,23 @@ export class Recoveries {
     const { get } = await state.read([stateKeys.keyHistory(keys.id)], options);
     const isKnown = readFormerKeys(get, keys.id).some(({ sign }) => equalBytes(sign, former.publicKeys.sign));
     if (!isKnown) throw new ClientError('record-invalid', { what: 'former-keys' });
+    await this.#prove(former, options);
     return await this.#sealAnew(former, options);
   }
 
-  /** What was sealed to the former keys, and a new generation, to everybody who is in charge now. */
+  /** Has the keys that the latest recovery replaced vouch for the present ones, which makes these a reader's again. */
+  async #prove(former: PersonKeys, options: CallOptions): Promise<void> {
+    const { backend, chainId, keys, state, submission } = this.#connection;
+    const { get } = await state.read(recoveredKeys(keys.id), options);
+    const recovered = STATE.recovered.read(get, keys.id);
+    const replaced = readFormerKeys(get, keys.id).at(-1);
+    if (!recovered || recovered.height === recovered.previous) return;
+    if (!replaced || !equalBytes(replaced.sign, former.publicKeys.sign)) return;
+    const signature = signKeyChange(backend, chainId, keys.id, keys.publicKeys, former.sign.secretKey);
+    await submission.submit('recovery.prove', { signature }, options);
+  }
+
+  /** What was sealed to the former keys, and a new generation, to the patient's readers. */
   async #sealAnew(former: PersonKeys, options: CallOptions): Promise<Resealed> {
     const { id } = this.#connection.keys;
     const { seeds } = await this.#keyrings.load(id, options, former.seal);
@@ -115,7 +130,7 @@ export class Recoveries {
       options,
     );
     return pairs.map(({ patient, holder }) => {
-      const entries = entriesOf(get, patient, holder);
+      const entries = readKeyringEntries(get, patient, holder);
       const changedHeight = readFormerKeys(get, holder).at(-1)?.untilHeight;
       return (
         entries.length > 0 &&
@@ -127,32 +142,10 @@ export class Recoveries {
 
   /** Who has this patient's keys, of those in charge of her, in her place or covering: each can seal them to her again. */
   async helpers(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
-    const { state } = this.#connection;
-    const proven = await state.read(
-      [stateKeys.custodians(patient), stateKeys.guardians(patient), stateKeys.covers(patient)],
-      options,
-    );
-    const nowMs = proven.header?.time ?? 0;
-    const covers = readCovers(proven.get, patient).filter(({ untilMs }) => nowMs < untilMs);
-    const ids = [
-      ...readCustodians(proven.get, patient),
-      ...readGuardians(proven.get, patient, nowMs),
-      ...covers.map(({ doctor }) => doctor),
-    ];
-    const held = await state.read(
-      ids.flatMap((id) => [stateKeys.person(id), ...placesOf(patient, id)]),
-      options,
-    );
-    const outdated = await this.outdated(
-      ids.map((holder) => ({ patient, holder })),
-      options,
-    );
-    return ids.filter(
-      (id, i) =>
-        readPerson(held.get, id)?.status === 'active' &&
-        entriesOf(held.get, patient, id).length > 0 &&
-        outdated[i] === false,
-    );
+    const all = await recipientsOf(this.#connection, patient, options);
+    return all
+      .filter(({ person: { id, role }, hasKeys }) => hasKeys && role !== 'device' && !equalBytes(id, patient))
+      .map(({ person }) => person.id);
   }
 
   /**
@@ -195,7 +188,3 @@ export class Recoveries {
 
 const placesOf = (patient: Uint8Array, holder: Uint8Array): Uint8Array[] =>
   KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place));
-
-/** What lies for the holder: sealed by herself, by the patient and by who is in charge. */
-const entriesOf = (get: Get, patient: Uint8Array, holder: Uint8Array): KeyringEntry[] =>
-  KEYRING_PLACES.flatMap((place) => readKeyring(get, patient, holder, place) ?? []);

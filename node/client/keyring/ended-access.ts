@@ -1,5 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import {
+  inChargeKeys,
+  inChargeOf,
   KEYRING_PLACES,
   readAudit,
   readAuditCount,
@@ -17,7 +19,6 @@ import type { AuditLine, Get, Grant, TransactionKind } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '../wire/api.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
-import { inChargeKeys, inChargeOf } from './in-charge.ts';
 
 /** Lines that are looked through for one generation. Above that a new one costs less than the look. */
 const LINES_MAX = 8 * STATE_KEYS_MAX;

@@ -1,7 +1,15 @@
 import { equalBytes, toHex } from '#crypto';
 import {
   decodeTransaction,
+  inChargeKeys,
+  inChargeOf,
   listCountKey,
+  needsGift,
+  readerKeys,
+  readRestartHeight,
+  RULES,
+  rulesAt,
+  wasGivenKeys,
   listItemKey,
   readCount,
   readInstitution,
@@ -13,7 +21,6 @@ import {
 import type { DecodedTransaction, KeyringEntry, Person } from '#consensus/ledger';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
-import { inChargeKeys, inChargeOf } from './in-charge.ts';
 import { gatherCommitted } from '../proven/committed.ts';
 
 /** Devices of one patient, revoked ones included, that are looked at. */
@@ -21,12 +28,21 @@ const DEVICES_MAX = 256;
 /** A guardianship or cover that ends sooner than this gets no keys any more. */
 const COVER_MARGIN_MS = 60_000;
 
+/** Somebody to whom a patient's keys may be sealed. */
+export interface Recipient {
+  readonly person: Person;
+  /** A reader or a device: gets new keys without anybody being asked. */
+  readonly hasKeys: boolean;
+  /** The ledger takes a box for this person only by `keyring.give`. */
+  readonly needsGift: boolean;
+}
+
 /** The patient, whoever is in charge of her or covers for one who is, and her active devices, from the proven state. */
 export async function recipientsOf(
   { state, genesis }: Connection,
   patient: Uint8Array,
   options: CallOptions,
-): Promise<Person[]> {
+): Promise<Recipient[]> {
   const first = await state.read([listCountKey('devices-of', patient), ...inChargeKeys(patient)], options);
   const count = Math.min(readCount(first.get, 'devices-of', patient), DEVICES_MAX);
   const positions = Array.from({ length: count }, (_, i) => i);
@@ -35,15 +51,26 @@ export async function recipientsOf(
     options,
   );
   const devices = positions.flatMap((i) => readItem(list.get, 'devices-of', patient, i) ?? []);
+  const nowMs = first.header?.time ?? genesis.timeMs;
   // What ends in these minutes is left out: the ledger would refuse the whole update for one recipient.
-  const untilMs = (first.header?.time ?? genesis.timeMs) + COVER_MARGIN_MS;
-  const wanted = distinct([...inChargeOf(first.get, patient, untilMs), ...devices]);
-  const people = await state.read(wanted.map(stateKeys.person), options);
+  const untilMs = nowMs + COVER_MARGIN_MS;
+  const inCharge = distinct(inChargeOf(first.get, patient, untilMs));
+  const wanted = [...inCharge, ...devices];
+  // Account keys and readership come from one block, or keys that a recovery just installed could pass for a reader's.
+  const { get, height } = await state.read(
+    [
+      stateKeys.rules(),
+      ...inChargeKeys(patient),
+      ...wanted.map(stateKeys.person),
+      ...inCharge.flatMap((id) => readerKeys(patient, id)),
+    ],
+    options,
+  );
   const active = wanted
-    .flatMap((id) => readPerson(people.get, id) ?? [])
+    .flatMap((id) => readPerson(get, id) ?? [])
     .filter(({ status }) => status === 'active');
   const isActive = (id: Uint8Array): boolean => active.some((person) => equalBytes(person.id, id));
-  const backed = inChargeOf(first.get, patient, untilMs, isActive);
+  const backed = inChargeOf(get, patient, untilMs, isActive);
   // Nobody of an institution that has left is served any more.
   const homes = await state.read(
     active.map(({ home }) => stateKeys.institution(home)),
@@ -53,12 +80,18 @@ export async function recipientsOf(
     const untilHeight = readInstitution(homes.get, home)?.untilHeight ?? null;
     return untilHeight !== null && untilHeight <= homes.height;
   };
-  return active.filter(
-    ({ id, role, home }) =>
-      role === 'device' ||
-      equalBytes(id, patient) ||
-      (backed.some((one) => equalBytes(one, id)) && !hasLeft(home)),
-  );
+  const hasGifts = rulesAt(get, height + 1) >= RULES.readers;
+  return active.flatMap((person) => {
+    const { id, role, home, registeredHeight } = person;
+    if (role === 'device')
+      return registeredHeight < readRestartHeight(get, patient)
+        ? []
+        : { person, hasKeys: true, needsGift: false };
+    const isServed = equalBytes(id, patient) || (backed.some((one) => equalBytes(one, id)) && !hasLeft(home));
+    if (!isServed) return [];
+    const hasKeys = wasGivenKeys(get, patient, id, nowMs);
+    return { person, hasKeys, needsGift: hasGifts && needsGift(get, patient, id, nowMs) };
+  });
 }
 
 const distinct = (ids: readonly Uint8Array[]): Uint8Array[] => [

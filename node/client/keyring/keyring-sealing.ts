@@ -11,16 +11,20 @@ import { contentsOf, DEVICES_MAX, KEYRING_CONTENTS_BYTES_MAX, NOBODY } from './k
 import type { KeyringContents, Seed } from './keyring-contents.ts';
 import { isWiped, newestSeed } from './keyring-merging.ts';
 import { recipientsOf } from './keyring-recipients.ts';
+import type { Recipient } from './keyring-recipients.ts';
 
 interface Sealing {
   readonly contents: KeyringContents;
   readonly kitSerial: number;
   readonly derive: (seed: Seed, period: string) => Compartment;
+  /** People whom the user has chosen to make readers. Nobody else who lacks the keys gets a box. */
+  readonly newReaders: readonly Uint8Array[];
 }
 
 /**
- * Seals the contents to everybody who is to have them, stores the boxes and puts their links on the ledger. `own`: the link of
- * the box that this client gets.
+ * Seals the contents to the patient's readers and devices, stores the boxes and puts their links on the ledger. `own`: the
+ * link of the box that this client gets.
+ * @throws ClientError `no-access` when this client is no reader, or one of `newReaders` is not in charge of the patient
  */
 export async function sealContents(
   connection: Connection,
@@ -30,23 +34,54 @@ export async function sealContents(
   const { keys, submission, blocks } = connection;
   const { contents, kitSerial } = sealing;
   const { patient } = contents;
-  const recipients = await recipientsOf(connection, patient, options);
-  const sealed = recipients.flatMap((recipient) => boxFor(connection, sealing, recipient));
+  const recipients = chosen(await recipientsOf(connection, patient, options), keys.id, sealing);
+  const sealed = recipients.flatMap((recipient) => {
+    const bytes = boxFor(connection, sealing, recipient.person);
+    return bytes ? { ...recipient, bytes } : [];
+  });
   const links = await blocks.put(
-    sealed.map(({ box }) => ({ codec: 'raw', bytes: box })),
+    sealed.map(({ bytes }) => ({ codec: 'raw', bytes })),
     options,
   );
-  const entries = sealed.flatMap(({ recipient }, i) => {
-    const box = links[i];
-    return box ? [{ recipient, box }] : [];
-  });
+  const boxes = sealed.flatMap((one, i) => (links[i] ? { ...one, box: links[i] } : []));
+  const isGift = (one: Recipient): boolean => one.needsGift && !equalBytes(one.person.id, keys.id);
+  const entries = boxes
+    .filter((one) => !isGift(one))
+    .map(({ person, box }) => ({ recipient: person.id, box }));
+  let submitted: Submitted | undefined;
   // The patient's own entry is in the first update. Anybody in charge can name more people than one update takes.
-  const submit = (part: typeof entries): Promise<Submitted> =>
-    submission.submit('keyring.update', { patient, entries: part, kitSerial }, options);
-  let submitted = await submit(entries.slice(0, KEYRING_ENTRIES_MAX));
-  for (let i = KEYRING_ENTRIES_MAX; i < entries.length; i += KEYRING_ENTRIES_MAX)
-    submitted = await submit(entries.slice(i, i + KEYRING_ENTRIES_MAX));
+  for (let i = 0; i < entries.length; i += KEYRING_ENTRIES_MAX) {
+    const body = { patient, entries: entries.slice(i, i + KEYRING_ENTRIES_MAX), kitSerial };
+    submitted = await submission.submit('keyring.update', body, options);
+  }
+  for (const { person, box } of boxes.filter(isGift)) {
+    const body = { patient, recipient: person.id, recipientKey: person.keys.sign, box, kitSerial };
+    submitted = await submission.submit('keyring.give', body, options);
+  }
+  if (submitted === undefined) throw new ClientError('no-access', { what: 'nobody to seal the keys to' });
   return { submitted, own: entries.find(({ recipient }) => equalBytes(recipient, keys.id))?.box };
+}
+
+/** Those of `all` who get a box from `sender`. */
+function chosen(
+  all: readonly Recipient[],
+  sender: Uint8Array,
+  { contents, newReaders }: Sealing,
+): Recipient[] {
+  const find = (id: Uint8Array): Recipient | undefined => all.find(({ person }) => equalBytes(person.id, id));
+  const named = newReaders.flatMap((id) => find(id) ?? []);
+  if (named.length < newReaders.length)
+    throw new ClientError('no-access', { what: 'recipient not in charge' });
+  const self = find(sender);
+  // The ledger tells a sender who is not in charge why.
+  if (self === undefined || self.hasKeys || equalBytes(sender, contents.patient))
+    return all.filter((one) => one.hasKeys || one === self || named.includes(one));
+  // A doctor with keys from an earlier assignment can only hand them back to the patient.
+  const handedBack = named.filter(
+    ({ person, hasKeys }) => !hasKeys && equalBytes(person.id, contents.patient),
+  );
+  if (handedBack.length === 0) throw new ClientError('no-access', { what: 'not a reader' });
+  return handedBack;
 }
 
 /** An X-Wing box of one of a few sizes; none for a device that has nothing to write. */
@@ -54,21 +89,20 @@ function boxFor(
   connection: Connection,
   sealing: Sealing,
   { id, role, keys: { seal } }: Person,
-): { recipient: Uint8Array; box: Uint8Array }[] {
+): Uint8Array | undefined {
   const { patient, seeds, devices } = sealing.contents;
   const isDevice = role === 'device';
   // Overwritten when a session ended while this was on its way: nobody may find these in place of his keys.
   if (seeds.some(({ seed }) => isWiped(seed))) throw new ClientError('no-keys');
   const kits = isDevice ? kitsFor(connection, sealing, id) : [];
-  if (isDevice && kits.length === 0) return [];
+  if (isDevice && kits.length === 0) return undefined;
   const contents = { patient, seeds: isDevice ? [] : seeds, kits, devices: isDevice ? [] : devices };
-  const box = sealBox(connection.backend, {
+  return sealBox(connection.backend, {
     sender: { id: connection.keys.id, secretKey: connection.keys.sign.secretKey },
     recipientSeal: seal,
     context: entryContext(connection.chainId, patient, id),
     plaintext: paddedContentsOf(contents),
   });
-  return [{ recipient: id, box }];
 }
 
 /** Kits of the newest generation for what the device was enrolled for. */

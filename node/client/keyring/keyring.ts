@@ -1,6 +1,8 @@
 import { deriveCompartment, equalBytes, toHex, writerKit } from '#crypto';
 import type { Compartment, CompartmentName, SealKeyPair, WriterKit } from '#crypto';
 import {
+  inChargeKeys,
+  inChargeOf,
   KEYRING_PLACES,
   readKeyring,
   readKitSerial,
@@ -9,9 +11,9 @@ import {
   stateKeys,
 } from '#consensus/ledger';
 import type { KeyringEntry, Person } from '#consensus/ledger';
+import { CATEGORIES } from '#node/records';
 import { ClientError, isLedgerRefusal } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
-import { inChargeKeys, inChargeOf } from './in-charge.ts';
 import { isNewest, isWiped, merged, newestSeed, requireRoom, seedOf } from './keyring-merging.ts';
 import { openKeyring, SHUT } from './keyring-box.ts';
 import type { DevicePlan, KeyringContents, Seed } from './keyring-contents.ts';
@@ -28,6 +30,13 @@ const ATTEMPTS_MAX = 5;
 const COMPARTMENTS_MAX = 20_000;
 /** What the ledger says when others changed the keyring, or who is in charge, while keys were sealed. */
 const OVERTAKEN = ['kit-serial-wrong', 'recipient-not-allowed'] as const;
+
+interface PublishInit {
+  /** Counts the kit serial up: the kits given before are superseded. */
+  readonly renewed: boolean;
+  /** People whom the user has chosen to make readers. Never filled by an automatic step. */
+  readonly newReaders?: readonly Uint8Array[];
+}
 
 /** What a box brought, and whether who sealed it is in charge now: others' keys are good for reading alone. */
 interface Taken {
@@ -280,7 +289,11 @@ export class Keyrings {
       seed: this.#connection.backend.random(32),
     }));
     try {
-      const submitted = await this.#seal({ ...mine, seeds: [...mine.seeds, ...seeds] }, true, options);
+      const submitted = await this.#seal(
+        { ...mine, seeds: [...mine.seeds, ...seeds] },
+        { renewed: true },
+        options,
+      );
       const first = await firstBoxOf(this.#connection, mine.patient, this.#serialOf(mine.patient), options);
       if (first !== undefined && !mine.boxes.includes(first.box.toString()))
         return await this.#follow(mine, first, options);
@@ -317,17 +330,12 @@ export class Keyrings {
   }
 
   /**
-   * Seals seeds to the patient and her custodians and kits to her devices, stores the boxes and puts their links on
-   * the ledger. `renewed` counts the kit serial up: the kits given before are superseded.
+   * Seals seeds to the patient's readers and kits to her devices, stores the boxes and puts their links on the ledger.
    */
-  async publish(
-    patient: Uint8Array,
-    init: { renewed: boolean },
-    options: CallOptions = {},
-  ): Promise<Submitted> {
+  async publish(patient: Uint8Array, init: PublishInit, options: CallOptions = {}): Promise<Submitted> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await this.#seal(this.remembered(patient), init.renewed, options);
+        return await this.#seal(this.remembered(patient), init, options);
       } catch (error) {
         if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, ...OVERTAKEN)) throw error;
         await this.load(patient, options);
@@ -335,11 +343,28 @@ export class Keyrings {
     }
   }
 
-  async #seal(contents: VaultKeyring, isRenewed: boolean, options: CallOptions): Promise<Submitted> {
+  /** Makes these people readers, see `Care.giveKeys`. */
+  async give(
+    patient: Uint8Array,
+    newReaders: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const mine = await this.load(patient, options);
+    if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
+    if (mine.seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
+    return await this.publish(patient, { renewed: false, newReaders }, options);
+  }
+
+  async #seal(contents: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
+    const { renewed, newReaders = [] } = init;
     const { patient } = contents;
-    const kitSerial = this.#serialOf(patient) + (isRenewed ? 1 : 0);
+    const kitSerial = this.#serialOf(patient) + (renewed ? 1 : 0);
     const derive = (seed: Seed, period: string): Compartment => this.#derive(seed, period);
-    const { submitted, own } = await sealContents(this.#connection, { contents, kitSerial, derive }, options);
+    const { submitted, own } = await sealContents(
+      this.#connection,
+      { contents, kitSerial, derive, newReaders },
+      options,
+    );
     const mine = this.remembered(patient);
     if (own) mine.boxes = [...mine.boxes.slice(1 - KEYRING_PLACES.length), own.toString()];
     this.#serials.set(toHex(patient), kitSerial);

@@ -3,7 +3,7 @@ import { unanchored, uploadedOnce } from './anchored-content.ts';
 import type { UnanchoredInit } from './anchored-content.ts';
 import type { OpeningKey } from '#crypto';
 import type { RecordEntry, ReportAction } from '#consensus/ledger';
-import { KEYRING_PLACES, readRecord, stateKeys } from '#consensus/ledger';
+import { inChargeKeys, KEYRING_PLACES, readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError, ledgerRefusalOf } from '../wire/client-error.ts';
 import { mapConcurrently } from '../wire/concurrency.ts';
 import type { Connection } from '../wire/connection.ts';
@@ -22,7 +22,6 @@ import type { SearchSeed } from '../search/tag-match.ts';
 import { AnsweredUploader } from './unanswered.ts';
 import type { UploadedRecord, UploadInit, UploadRecord } from './upload.ts';
 import { watchedSchema } from '../wire/api-records.ts';
-import { inChargeKeys } from '../keyring/in-charge.ts';
 import { laneKeysOf, writersIn } from '../search/record-log.ts';
 
 /** Which of one patient's records to search: what the patient or a custodian asks for. */

@@ -16,6 +16,7 @@ import type { Connection } from '../wire/connection.ts';
 import { readEach, readList } from '../proven/counted-list.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
+import { recipientsOf } from '../keyring/keyring-recipients.ts';
 import type { Submitted } from '../wire/submission.ts';
 
 /** The device's public keys, its root never leaves it, and its consent to be this patient's. */
@@ -23,6 +24,13 @@ export interface EnrolDeviceInit extends DeviceAnswer {
   readonly categories: readonly string[];
   /** Months for which it may write; give some ahead. */
   readonly months: readonly string[];
+}
+
+/** Somebody in charge of a patient. */
+export interface Reader {
+  readonly id: Uint8Array;
+  /** False until the patient or another reader has called `giveKeys` for this person. */
+  readonly hasKeys: boolean;
 }
 
 const pairOf = ({ patient, doctor }: { patient: Uint8Array; doctor: Uint8Array }): string =>
@@ -137,7 +145,23 @@ export class Care {
     this.#keyrings.ensureSeeds(patient, CATEGORIES);
     if (assignment.status === 'proposed')
       await submission.submit('assignment.accept', { patient, doctor }, options);
-    return await this.#keyrings.publish(patient, { renewed: false }, options);
+    return await this.#keyrings.publish(patient, { renewed: false, newReaders: [doctor] }, options);
+  }
+
+  /** Everybody who is active and in charge of a patient, herself first, and whether each was given the keys. */
+  async readers(patient: Uint8Array, options: CallOptions = {}): Promise<Reader[]> {
+    const all = await recipientsOf(this.#connection, patient, options);
+    return all.flatMap(({ person: { id, role }, hasKeys }) => (role === 'device' ? [] : { id, hasKeys }));
+  }
+
+  /**
+   * Gives the keys of the whole record to a guardian, a doctor or a recovered patient, who gets every later generation
+   * too. Call it only when the user has chosen this person and knows who holds the account: administrators can appoint a
+   * guardian and recover an account, and nothing else stands between them and the record.
+   * @throws ClientError `no-access` without the keys, or when the recipient is not in charge of the patient
+   */
+  async giveKeys(patient: Uint8Array, recipient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#keyrings.give(patient, [recipient], options);
   }
 
   /**
@@ -155,7 +179,7 @@ export class Care {
     return await this.startGeneration(patient, undefined, options);
   }
 
-  /** A new generation of all categories, `categories` among them, sealed to everybody who is in charge now. */
+  /** A new generation of all categories, `categories` among them, sealed to the patient's readers and to nobody new. */
   async startGeneration(
     patient: Uint8Array,
     categories?: readonly string[],

@@ -1,3 +1,4 @@
+import { equalBytes } from '#crypto';
 import { readCovers, readGuardianships, stateKeys } from '#consensus/ledger';
 import type { Cover, Guardianship } from '#consensus/ledger';
 import type { Connection } from '../wire/connection.ts';
@@ -7,7 +8,7 @@ import { readList } from '../proven/counted-list.ts';
 import { openName, storeNames } from './guardian-names.ts';
 import type { Submitted } from '../wire/submission.ts';
 
-/** Who acts in whose place: guardians for patients, doctors for doctors. Keys follow with the next keyring update. */
+/** Who acts in whose place: guardians for patients, doctors for doctors. */
 export class Guardians {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
@@ -56,16 +57,19 @@ export class Guardians {
     return await readList(this.#connection, 'wards-of', guardian, options);
   }
 
-  /** One act for up to 16 doctors, at most 92 days ahead. */
+  /** Names up to 16 doctors as cover, at most 92 days ahead, and gives them the keys. */
   async cover(
     init: { readonly patient: Uint8Array; readonly doctors: readonly Uint8Array[]; readonly untilMs: number },
     options: CallOptions = {},
   ): Promise<Submitted> {
     const { patient, doctors, untilMs } = init;
-    // The ledger drops covers that ran out when a new one is named: then nothing would tell any more that they had keys.
-    if ((await this.covers(patient, options)).length > 0) await this.#keyrings.loadToSeal(patient, options);
-    const body = { patient, doctors, untilMs };
-    return await this.#connection.submission.submit('cover.create', body, options);
+    // First, because the ledger drops covers that ran out when a new one is named, and with them the sign that they had keys.
+    const { seeds } = await this.#keyrings.loadToSeal(patient, options);
+    const { keys, submission } = this.#connection;
+    const named = await submission.submit('cover.create', { patient, doctors, untilMs }, options);
+    if (seeds.length > 0 || equalBytes(patient, keys.id))
+      await this.#keyrings.give(patient, doctors, options);
+    return named;
   }
 
   async endCover(patient: Uint8Array, doctor: Uint8Array, options: CallOptions = {}): Promise<Submitted> {

@@ -70,6 +70,7 @@ const refusals = {
   'refusal.assignment-unknown': 'لم يُقترح هذا الطبيب قط.',
   'refusal.too-many-custodians': 'بلغ عدد من يتولون رعاية هذا المريض أقصاه.',
   'refusal.recipient-not-allowed': 'لا يجوز لهذا الشخص أن يتلقى هذا.',
+  'refusal.not-a-reader': 'ليست لديك مفاتيح هذا السجل بعد. يمكن للمريض أو لطبيب مسؤول أن يعطيك إياها.',
   'refusal.duplicate': 'سُمّي شيء مرتين.',
   'refusal.receipt-invalid': 'لم توقّع مؤسسة أنها تحفظ هذا السجل بعينه.',
   'refusal.receipts-too-few': 'عدد المؤسسات التي تحفظ السجل قليل بعد. حاول عندما تتوفر مؤسسات أكثر.',

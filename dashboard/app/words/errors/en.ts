@@ -183,6 +183,8 @@ export const words = {
   'refusal.assignment-unknown': 'This doctor was never proposed.',
   'refusal.too-many-custodians': 'As many people as possible are in charge of this patient.',
   'refusal.recipient-not-allowed': 'This person may not receive this.',
+  'refusal.not-a-reader':
+    'You do not have the keys to this record yet. The patient or a doctor in charge can give them to you.',
   'refusal.duplicate': 'Something is named twice.',
   'refusal.receipt-invalid': 'An institution has not signed that it holds exactly this record.',
   'refusal.receipts-too-few': 'Too few institutions hold the record yet. Try again when more are in reach.',

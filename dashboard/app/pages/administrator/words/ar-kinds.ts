@@ -15,6 +15,8 @@ export const kindWords: Translation<typeof en> = {
   'administrator.kind.assignment.create': 'اقتراح طبيب',
   'administrator.kind.assignment.accept': 'قبول طبيب',
   'administrator.kind.assignment.end': 'انتهاء تعيين',
+  'administrator.kind.keyring.give': 'تسليم المفاتيح لوصي أو لحساب مستعاد',
+  'administrator.kind.recovery.prove': 'تأكيد حساب مستعاد بمفاتيحه السابقة',
   'administrator.kind.keyring.update': 'تسليم المفاتيح للمسؤولين عن الرعاية',
   'administrator.kind.record.anchor': 'كتابة سجلات',
   'administrator.kind.record.erase': 'محو سجلات',

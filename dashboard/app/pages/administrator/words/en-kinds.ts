@@ -13,6 +13,8 @@ export const kindWords = {
   'administrator.kind.assignment.create': 'Doctor proposed',
   'administrator.kind.assignment.accept': 'Doctor accepted',
   'administrator.kind.assignment.end': 'Assignment ended',
+  'administrator.kind.keyring.give': 'Keys given to a guardian or a recovered account',
+  'administrator.kind.recovery.prove': 'Recovered account confirmed with its earlier keys',
   'administrator.kind.keyring.update': 'Keys given to those in charge',
   'administrator.kind.record.anchor': 'Records written',
   'administrator.kind.record.erase': 'Records erased',

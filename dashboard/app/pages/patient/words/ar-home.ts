@@ -69,6 +69,8 @@ export const words: Translation<typeof en> = {
   'patient.act.grant.refuse': '{name}: رفضٌ لطلب',
   'patient.act.grant.create': '{name}: مشاركة مع {subject}',
   'patient.act.grant.revoke': '{name}: استرجاع مشاركة',
+  'patient.act.keyring.give': '{name}: إعطاء شخص مفاتيح سجلك كله',
+  'patient.act.recovery.prove': '{name}: تأكيد الحساب المستعاد بمفاتيحه السابقة',
   'patient.act.keyring.update': '{name}: تجديد من يستطيع فتح سجلك',
   'patient.act.assignment.request': '{name}: طلبٌ للرعاية لدى {subject}',
   'patient.act.assignment.create': '{name}: اقتراح إسناد رعايتك إلى {subject}',

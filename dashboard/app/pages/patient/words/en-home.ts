@@ -48,6 +48,8 @@ export const words = {
   'patient.act.grant.refuse': '{name} refused a request',
   'patient.act.grant.create': '{name} shared with {subject}',
   'patient.act.grant.revoke': '{name} took a share back',
+  'patient.act.keyring.give': '{name} gave somebody the keys to your whole record',
+  'patient.act.recovery.prove': '{name} confirmed the recovered account with its earlier keys',
   'patient.act.keyring.update': '{name} renewed the keys of your record, a routine step',
   'patient.act.assignment.request': '{name} asked for the care by {subject}',
   'patient.act.assignment.create': '{name} proposed {subject} as your doctor',

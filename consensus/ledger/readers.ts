@@ -1,0 +1,88 @@
+/**
+ * Readers: the people to whom a patient's keys are sealed without anybody being asked.
+ *
+ * Administrators can appoint a guardian and recover an account, so being in charge of a patient is not enough. A reader is
+ * in charge and was also given the keys, by another reader, during the present appointment and under the present account
+ * keys. The chain of gifts starts with the patient herself.
+ */
+import { equalBytes } from '#crypto';
+import {
+  KEYRING_PLACES,
+  readAssignment,
+  readCovers,
+  readCustodians,
+  readGuardians,
+  readGuardianships,
+  readKeyringEntries,
+  readRecoveredHeight,
+  readRestartHeight,
+  recoveredKeys,
+  stateKeys,
+} from './schema/index.ts';
+import type { Get } from './schema/index.ts';
+
+/** The state keys that `inChargeOf` reads. */
+export const inChargeKeys = (patient: Uint8Array): Uint8Array[] => [
+  stateKeys.custodians(patient),
+  stateKeys.guardians(patient),
+  stateKeys.covers(patient),
+];
+
+/**
+ * Who is in charge of a patient at `timeMs` of block time: she herself first, then her doctors, guardians and covering
+ * doctors. A cover counts while whoever named it is in charge and, as far as `isActive` can tell, active.
+ */
+export function inChargeOf(
+  get: Get,
+  patient: Uint8Array,
+  timeMs: number,
+  isActive: (id: Uint8Array) => boolean = () => true,
+): Uint8Array[] {
+  const inCharge = [patient, ...readCustodians(get, patient), ...readGuardians(get, patient, timeMs)];
+  const covers = readCovers(get, patient).filter(
+    ({ by, untilMs }) => timeMs < untilMs && isActive(by) && inCharge.some((one) => equalBytes(one, by)),
+  );
+  return [...inCharge, ...covers.map(({ doctor }) => doctor)];
+}
+
+/** The state keys that `wasGivenKeys` and `needsGift` read, besides `inChargeKeys`. */
+export const readerKeys = (patient: Uint8Array, id: Uint8Array): Uint8Array[] => [
+  ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, id, place)),
+  ...recoveredKeys(id),
+  stateKeys.assignment(patient, id),
+  stateKeys.keyringRestart(patient),
+];
+
+/** Whether somebody who is in charge of the patient is a reader. */
+export function wasGivenKeys(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean {
+  if (equalBytes(id, patient)) return readRecoveredHeight(get, id) === 0 || hasBoxSince(get, patient, id, 0);
+  return hasBoxSince(get, patient, id, appointedHeight(get, patient, id, timeMs));
+}
+
+/** Whether a box was sealed to a person's present keys in or after the block `height`, and since the last restart. */
+export function hasBoxSince(get: Get, patient: Uint8Array, id: Uint8Array, height: number): boolean {
+  const from = Math.max(height, readRecoveredHeight(get, id) + 1, readRestartHeight(get, patient));
+  return readKeyringEntries(get, patient, id).some((entry) => entry.height >= from);
+}
+
+/** Whether only `keyring.give` can seal keys to this person: a guardian or a recovered account that is no reader yet. */
+export function needsGift(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean {
+  const isByAdministrators =
+    readRecoveredHeight(get, id) > 0 ||
+    readGuardians(get, patient, timeMs).some((one) => equalBytes(one, id));
+  return isByAdministrators && !wasGivenKeys(get, patient, id, timeMs);
+}
+
+/** The block in which the oldest running assignment, guardianship or cover of a person began; infinity without one. */
+function appointedHeight(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): number {
+  const assignment = readAssignment(get, patient, id);
+  return Math.min(
+    ...(assignment?.status === 'active' ? [assignment.changedHeight] : []),
+    ...readGuardianships(get, patient)
+      .filter(({ guardian, status }) => status === 'active' && equalBytes(guardian, id))
+      .map(({ changedHeight }) => changedHeight),
+    ...readCovers(get, patient)
+      .filter(({ doctor, untilMs }) => timeMs < untilMs && equalBytes(doctor, id))
+      .map(({ height }) => height),
+  );
+}
