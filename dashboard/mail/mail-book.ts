@@ -135,10 +135,10 @@ export class MailBook {
   }
 
   /** Whom to tell now: of what is urgent, and of the rest who was told nothing since `sinceMs`. */
-  untold(sinceMs: number, most: number): Untold[] {
+  untold(sinceMs: number): Untold[] {
     const rows = this.#database
-      .prepare('SELECT * FROM mail WHERE urgent > 0 OR (news > 0 AND told <= ?) ORDER BY urgent = 0 LIMIT ?')
-      .all(sinceMs, most);
+      .prepare('SELECT * FROM mail WHERE urgent > 0 OR (news > 0 AND told <= ?) ORDER BY urgent = 0')
+      .all(sinceMs);
     return rows.map((row) => ({
       person: blob(row['person']),
       urgent: Number(row['urgent']),

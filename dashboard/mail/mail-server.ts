@@ -23,17 +23,25 @@ export interface Letter {
 /** A server that takes longer is as good as away. */
 const SILENCE_MS_MAX = 15_000;
 const SEND_MS_MAX = 45_000;
+/**
+ * Enhanced status codes that reject the destination address for good (RFC 3463, 3.2; RFC 7505). Servers also answer
+ * RCPT TO with 5xx for a missing login, a relay rule or a bad sender (5.1.0, 5.1.7, 5.1.8), which an operator can fix.
+ */
+const BAD_ADDRESS = /^5\d\d[ -]5\.1\.(?:[1-46]|10)\b/;
 
 /** Why a mail did not go out: a code of the library or the system, and that of the server. Never an address. */
 export class MailError extends Error {
   override readonly name = 'MailError';
   readonly facts: Readonly<Record<string, string | number>>;
-  /** The server takes mails, and none for this address. */
-  readonly isOfAddress: boolean;
+  /** The server refused this recipient or message. It may accept others. */
+  readonly isRefusal: boolean;
+  /** The recipient's address does not exist, so sending again is pointless. */
+  readonly isBadAddress: boolean;
 
   constructor(cause: unknown) {
-    const { code, responseCode, command } = cause as {
+    const { code, response, responseCode, command } = cause as {
       code?: unknown;
+      response?: unknown;
       responseCode?: unknown;
       command?: unknown;
     };
@@ -42,7 +50,8 @@ export class MailError extends Error {
       code: typeof code === 'string' && /^[A-Z0-9_]{1,40}$/.test(code) ? code : 'unknown',
       ...(typeof responseCode === 'number' ? { answer: responseCode } : {}),
     };
-    this.isOfAddress = command === 'RCPT TO' && Number(responseCode) >= 500;
+    this.isRefusal = command === 'RCPT TO' || command === 'DATA';
+    this.isBadAddress = command === 'RCPT TO' && BAD_ADDRESS.test(String(response));
   }
 }
 

@@ -1,4 +1,4 @@
-import { equalBytes } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import type { MailTopic } from '#node/client';
 import type { Account, Concern, NodeServices } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
@@ -13,9 +13,9 @@ import type { MailOptions } from './mail-server.ts';
 
 /** Whoever was told of something new hears of the rest this much later, all in one mail. What is urgent never waits. */
 export const GATHER_MS = 3 * 60 * 60_000;
-/** After a server that did not take a mail: longer each time. */
-const AGAIN_MS = 60_000;
-const AGAIN_MS_MAX = 10 * 60_000;
+/** Delay before a person's mail is sent again; it doubles with each failure. */
+const RETRY_MS = 60_000;
+const RETRY_MS_MAX = 10 * 60_000;
 const LOOK_MS = 60_000;
 const BLOCKS_AT_ONCE = 20;
 /** Nothing for anybody: how far that goes is noted now and then. */
@@ -50,6 +50,8 @@ export class Mailing {
   readonly #check: AddressCheck;
   readonly #stopping = new AbortController();
   readonly #unsubscribe: () => void;
+  /** Mails that failed, by the person's id in hex. After a restart they are all due at once. */
+  readonly #retries = new Map<string, { readonly failures: number; readonly dueMs: number }>();
   #height: number;
   #newest: number;
   #noted: number;
@@ -57,7 +59,8 @@ export class Mailing {
   #cancelSending: (() => void) | undefined;
   #sending: Promise<void> | undefined;
   #isAsked = false;
-  #failures = 0;
+  /** The last round ended because the mail server failed; the next one waits for `LOOK_MS`. */
+  #isPaused = false;
   #sent = 0;
   #failed = 0;
 
@@ -127,6 +130,7 @@ export class Mailing {
 
   forget(person: Uint8Array): void {
     this.#check.drop(person);
+    this.#retries.delete(toHex(person));
     this.#book.forget(person);
   }
 
@@ -134,6 +138,7 @@ export class Mailing {
     // What happened before anybody wanted to hear of it is no news.
     if (this.#book.isEmpty) this.#height = this.#newest;
     this.#book.put(account.id, wish, account.role === 'administrator');
+    this.#retries.delete(toHex(account.id));
     this.#note([]);
   }
 
@@ -163,7 +168,7 @@ export class Mailing {
       kind === 'gone' ? [] : [{ topic: kind satisfies MailTopic, people, isForOffice }],
     );
     if (told.length > 0 || this.#height - this.#noted >= NOTED_EACH) this.#note(told);
-    if (told.length > 0 && this.#failures === 0) this.#sendAfter(0);
+    if (told.length > 0 && !this.#isPaused) this.#sendAfter(0);
   }
 
   /** The note is on the disk, whatever becomes of the mail. */
@@ -171,7 +176,7 @@ export class Mailing {
     if (this.#book.find(reader) === undefined) return;
     try {
       this.#note([{ topic: 'news', people: [reader], isForOffice: false }]);
-      if (this.#failures === 0) this.#sendAfter(0);
+      if (!this.#isPaused) this.#sendAfter(0);
     } catch (error) {
       this.#init.logger.error(describeFailure(error), 'mailing-failed');
     }
@@ -189,46 +194,62 @@ export class Mailing {
       this.#isAsked = this.#sending !== undefined;
       this.#sending ??= this.#tellAll().finally(() => {
         this.#sending = undefined;
-        if (!this.#stopping.signal.aborted) this.#sendAfter(this.#pauseMs());
+        if (!this.#stopping.signal.aborted) this.#sendAfter(this.#isAsked && !this.#isPaused ? 0 : LOOK_MS);
       });
     }, ms);
   }
 
-  #pauseMs(): number {
-    if (this.#failures > 0) return Math.min(AGAIN_MS * 2 ** (this.#failures - 1), AGAIN_MS_MAX);
-    return this.#isAsked ? 0 : LOOK_MS;
-  }
-
   async #tellAll(): Promise<void> {
-    const { clock, logger } = this.#init;
+    this.#isPaused = false;
     try {
-      for (;;) {
-        const untold = this.#book.untold(clock.now() - GATHER_MS, LETTERS_AT_ONCE);
-        if (untold.length === 0) break;
-        for (const one of untold) await this.#tell(one);
-      }
-      this.#failures = 0;
+      for (let due = this.#due(); due.length > 0; due = this.#due())
+        for (const one of due) await this.#tell(one);
     } catch (error) {
       if (this.#stopping.signal.aborted) return;
-      this.#failures += 1;
-      if (!(error instanceof MailError)) logger.error(describeFailure(error), 'mailing-failed');
+      this.#isPaused = true;
+      if (!(error instanceof MailError)) this.#init.logger.error(describeFailure(error), 'mailing-failed');
     }
   }
 
+  /** The next mails to send. Those that failed least come first, so that no address can block the queue. */
+  #due(): Untold[] {
+    const nowMs = this.#init.clock.now();
+    return this.#book
+      .untold(nowMs - GATHER_MS)
+      .map((untold) => ({ untold, failures: 0, dueMs: nowMs, ...this.#retries.get(toHex(untold.person)) }))
+      .filter(({ dueMs }) => dueMs <= nowMs)
+      .toSorted((a, b) => a.failures - b.failures)
+      .slice(0, LETTERS_AT_ONCE)
+      .map(({ untold }) => untold);
+  }
+
+  /** @throws MailError when the mail server itself failed */
   async #tell(untold: Untold): Promise<void> {
     const { person, urgent, news } = untold;
     const account = this.#accountOf(person);
-    const subscriber = account && this.#book.find(person);
-    // Who is suspended has nothing to sign in for.
-    if (subscriber !== undefined && account?.state === 'active') {
-      const message = urgent > 0 ? ({ kind: 'urgent' } as const) : ({ kind: 'news', count: news } as const);
-      try {
-        await this.#send(subscriber, message);
-      } catch (error) {
-        if (!(error instanceof MailError) || !error.isOfAddress) throw error;
+    const subscriber = this.#book.find(person);
+    if (subscriber === undefined) return;
+    // The node is still restoring its ledger.
+    if (account === undefined) return this.#retryLater(person);
+    try {
+      // Suspended people get urgent mails too: they may have to object to what is being done.
+      if (urgent > 0) await this.#send(subscriber, { kind: 'urgent' });
+      else if (account.state === 'active') await this.#send(subscriber, { kind: 'news', count: news });
+    } catch (error) {
+      if (!(error instanceof MailError && error.isBadAddress)) {
+        this.#retryLater(person);
+        if (error instanceof MailError && error.isRefusal) return;
+        throw error;
       }
     }
+    this.#retries.delete(toHex(person));
     this.#book.told(untold, this.#init.clock.now());
+  }
+
+  #retryLater(person: Uint8Array): void {
+    const failures = this.#retries.get(toHex(person))?.failures ?? 0;
+    const dueMs = this.#init.clock.now() + Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX);
+    this.#retries.set(toHex(person), { failures: failures + 1, dueMs });
   }
 
   /** The account of somebody who belongs here; forgets the address of who does not any more. */

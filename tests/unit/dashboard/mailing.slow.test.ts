@@ -54,7 +54,9 @@ beforeEach(async () => {
   services.addAccount(alice, 'active', { home, role: 'doctor' });
   services.addAccount(office, 'active', { home, role: 'administrator' });
   smtp.inbox.length = 0;
+  services.news.clear();
   smtp.mood = 'takes';
+  smtp.refusals.clear();
   await start();
 });
 afterEach(async () => {
@@ -84,6 +86,7 @@ async function subscribe(person: Person, address: string, more: object = {}): Pr
   const confirmed = await ask(person, 'POST', '/mail/confirmation', { code: codeIn() });
   expect(confirmed.json()).toEqual({ isConfirmed: true });
   smtp.inbox.length = 0;
+  smtp.attempts.length = 0;
 }
 
 let height = 128;
@@ -101,6 +104,7 @@ const after = <T>(ms: number, read: () => T) =>
   });
 const soon = <T>(read: () => T) => after(0, read);
 const later = <T>(read: () => T) => after(60_000, read);
+const recipients = (): string[] => smtp.inbox.map(({ to }) => to);
 const news = { kind: 'news', people: [maria.id] } as const;
 const emergency = { kind: 'emergency', people: [maria.id], isForOffice: true } as const;
 const stored = (): string =>
@@ -228,15 +232,65 @@ describe('people are told', () => {
     },
   );
 
-  it('although somebody else’s address is dead', async () => {
-    await subscribe(alice, 'alice@mail.example');
-    smtp.mood = 'knows-no-address';
-    commit({ kind: 'emergency', people: [alice.id] });
-    await soon(() => served.logger.lines.map(({ event }) => event)).toContain('mail-not-sent');
-    smtp.mood = 'takes';
+  it('of something urgent while they are suspended, but of nothing else', async () => {
     await subscribe(maria, ADDRESS);
+    await subscribe(alice, 'alice@mail.example');
+    services.addAccount(maria, 'suspended', { home: services.nodeId });
+    commit({ kind: 'news', people: [maria.id, alice.id] });
+    await soon(recipients).toEqual(['<alice@mail.example>']);
     commit(emergency);
-    await soon(() => smtp.inbox.map(({ to }) => to)).toEqual([`<${ADDRESS}>`]);
+    await soon(recipients).toEqual(['<alice@mail.example>', `<${ADDRESS}>`]);
+    expect(smtp.inbox[1]?.text).toContain('Something urgent is waiting for you');
+  });
+});
+
+describe('a refused mail', () => {
+  const failures = () => served.logger.lines.filter(({ event }) => event === 'mail-not-sent').length;
+
+  it.each([
+    ['is deferred', '450 4.1.2 Recipient address rejected: Domain not found', soon],
+    ['makes the server hang up', '', later],
+  ])('does not hold up the mail of others when its address %s', async (_, reply, wait) => {
+    // The queue is ordered by id, so the refused address comes first.
+    const [first, second] = [maria, alice].toSorted((a, b) => Buffer.compare(a.id, b.id)) as [Person, Person];
+    await subscribe(first, 'first@mail.example');
+    await subscribe(second, 'second@mail.example');
+    smtp.refusals.set('first@mail.example', reply);
+    commit({ kind: 'emergency', people: [first.id, second.id] });
+    await wait(recipients).toEqual(['<second@mail.example>']);
+    expect(smtp.attempts[0]).toBe('<first@mail.example>');
+    commit({ kind: 'emergency', people: [second.id] });
+    await wait(() => smtp.inbox.length).toBe(2);
+    smtp.refusals.clear();
+    await later(() => recipients().at(-1)).toBe('<first@mail.example>');
+  });
+
+  it.each([
+    '530 5.7.0 Authentication required',
+    '554 5.7.1 Relay access denied',
+    '553 5.1.8 Sender address rejected: Domain not found',
+    '550 5.1.0 Sender address rejected: User unknown',
+    '550 relay not permitted',
+  ])('is sent again after "%s"', async (reply) => {
+    await subscribe(maria, ADDRESS);
+    smtp.refusals.set(ADDRESS, reply);
+    commit(emergency);
+    await soon(failures).toBe(1);
+    smtp.refusals.clear();
+    await later(recipients).toEqual([`<${ADDRESS}>`]);
+  });
+
+  it('is dropped when the server says that the address does not exist', async () => {
+    await subscribe(alice, 'alice@mail.example');
+    await subscribe(maria, ADDRESS);
+    smtp.refusals.set('alice@mail.example', '550 5.1.1 User unknown');
+    commit({ kind: 'emergency', people: [alice.id] });
+    await soon(failures).toBe(1);
+    smtp.refusals.clear();
+    served.clock.advance(GATHER_MS);
+    // An urgent mail that still waited would go out before this one.
+    commit(news);
+    await soon(recipients).toEqual([`<${ADDRESS}>`]);
   });
 });
 

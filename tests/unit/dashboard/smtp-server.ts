@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 
 /** What the server does with the next mails. */
-export type Mood = 'takes' | 'knows-no-address' | 'is-busy' | 'hangs-up';
+export type Mood = 'takes' | 'is-busy' | 'hangs-up';
 
 export interface Mail {
   readonly from: string;
@@ -16,6 +16,10 @@ export interface Mail {
 export class SmtpServer {
   readonly inbox: Mail[] = [];
   readonly logins: string[] = [];
+  /** Every recipient that a client named, accepted or not. */
+  readonly attempts: string[] = [];
+  /** Replies to RCPT TO that replace "250 ok", by address. An empty reply closes the connection. */
+  readonly refusals = new Map<string, string>();
   mood: Mood = 'takes';
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer((socket) => this.#serve(socket));
@@ -34,7 +38,7 @@ export class SmtpServer {
     this.#sockets.add(socket);
     socket.on('close', () => this.#sockets.delete(socket)).on('error', () => socket.destroy());
     if (this.mood === 'hangs-up') return void socket.destroy();
-    const say = (line: string): void => void socket.write(`${line}\r\n`);
+    const say = (line: string): void => void (line === '' ? socket.destroy() : socket.write(`${line}\r\n`));
     const mail = { from: '', to: '', data: undefined as string | undefined };
     let rest = '';
     say('220 mail.test ESMTP');
@@ -70,7 +74,8 @@ export class SmtpServer {
         return say(this.mood === 'is-busy' ? '451 not now' : '250 ok');
       case 'RCPT TO':
         mail.to = rest;
-        return say(this.mood === 'knows-no-address' ? '550 nobody of that name' : '250 ok');
+        this.attempts.push(rest);
+        return say(this.refusals.get(rest.slice(1, -1)) ?? '250 ok');
       case 'DATA':
         mail.data = '';
         return say('354 go on');
