@@ -108,6 +108,7 @@ export const DOMAIN = {
   admission: tag('admission'),
   // node and client
   session: tag('session'),
+  credential: tag('credential'),
   proxyResponse: tag('proxy-response'),
   releaseAnswer: tag('release-answer'),
   message: tag('message'),

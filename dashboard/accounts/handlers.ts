@@ -6,15 +6,15 @@ import type { Call, Handlers } from '../api/call.ts';
 import { HttpError } from '../api/errors.ts';
 import type { Clock } from '../options.ts';
 import { LEAVING } from '../security/sessions.ts';
-import type { Sessions } from '../security/sessions.ts';
+import { requireCredentialProof } from './credential-proof.ts';
+import type { CredentialProofParts } from './credential-proof.ts';
 import type { ViewStore } from './view-store.ts';
 import type { WrapStore } from './wrap-store.ts';
 
-export interface AccountHandlerParts {
-  services: Pick<NodeServices, 'account' | 'hardenings'>;
+export interface AccountHandlerParts extends CredentialProofParts {
+  services: Pick<NodeServices, 'account' | 'hardenings' | 'chainId' | 'nodeId'>;
   wraps: WrapStore;
   views: ViewStore;
-  sessions: Sessions;
   clock: Pick<Clock, 'now'>;
 }
 
@@ -41,7 +41,8 @@ export const accountHandlers = (
   ...sessionHandlers(parts),
 });
 
-function wrapHandlers({ services, wraps, clock }: AccountHandlerParts): Pick<Handlers, WrapRoutes> {
+function wrapHandlers(parts: AccountHandlerParts): Pick<Handlers, WrapRoutes> {
+  const { services, wraps, clock } = parts;
   return {
     'GET /wraps': ({ actor }) =>
       json({
@@ -52,7 +53,9 @@ function wrapHandlers({ services, wraps, clock }: AccountHandlerParts): Pick<Han
           createdAtMs,
         })),
       }),
-    'POST /wraps': ({ actor, body }) => {
+    'POST /wraps': (call) => {
+      requireCredentialProof(parts, call);
+      const { actor, body } = call;
       const wrap = {
         lookup: fromHex(body.lookup),
         kind: body.kind,
@@ -67,8 +70,9 @@ function wrapHandlers({ services, wraps, clock }: AccountHandlerParts): Pick<Han
       if (kept !== 'kept') throw new HttpError('wrap-refused', { why: kept });
       return done('way-in-added', { facts: { kind: body.kind } });
     },
-    'POST /wraps/removal': ({ actor, body }) => {
-      const isRemoved = wraps.remove(ownId(actor), fromHex(body.lookup));
+    'POST /wraps/removal': (call) => {
+      requireCredentialProof(parts, call);
+      const isRemoved = wraps.remove(ownId(call.actor), fromHex(call.body.lookup));
       return isRemoved ? done('way-in-removed') : { kind: 'none' };
     },
     'POST /unlock': ({ body }) => {

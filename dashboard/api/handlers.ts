@@ -9,7 +9,6 @@ import {
   toHex,
   verifyTagged,
 } from '#crypto';
-import type { Backend } from '#crypto';
 import { accountHandlers } from '../accounts/handlers.ts';
 import { adviceHandlers } from '../accounts/advice-handlers.ts';
 import { agentWords } from '../accounts/agent.ts';
@@ -21,7 +20,6 @@ import type { CertifiedHead, Conversions, DirectoryAnswer, NodeServices } from '
 import { mailHandlers } from '../mail/handlers.ts';
 import type { Mailing } from '../mail/mailing.ts';
 import { mayHoldSession } from '../security/authorize.ts';
-import type { Challenges } from '../security/challenges.ts';
 import { LEAVING, sessionCookie } from '../security/sessions.ts';
 import { HttpError } from './errors.ts';
 import { bytesOf, done, json } from './call.ts';
@@ -32,8 +30,6 @@ const SIGNATURE_BYTES = 64;
 
 export interface HandlerParts extends AccountHandlerParts {
   services: NodeServices;
-  backend: Backend;
-  challenges: Challenges;
   openApi: () => object;
   /** Undefined where the node serves no certificate for TLS. */
   certificateExpiresAtMs: () => number | undefined;
@@ -131,12 +127,12 @@ function sessionHandlers({
       if (!verifyTagged(backend, DOMAIN.session, message, signature, account.signPublicKey)) {
         throw new ServiceError('unauthorized');
       }
-      const redemption = challenges.redeem(person, challenge);
+      const redemption = challenges.redeem(person, challenge, account.state === 'active');
       if (redemption === 'full') throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
       if (redemption === 'invalid') throw new ServiceError('unauthorized');
       if (!mayHoldSession(account)) throw new ServiceError('forbidden', { state: account.state });
       const tentative = account.state === 'pending';
-      const opened = sessions.open(person, account.signPublicKey, tentative, agentWords(agent));
+      const opened = sessions.open(person, account.signPublicKey, tentative, agentWords(agent), !fromBrowser);
       if (opened === undefined) throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
       // The session that it came with is over: nobody goes on with a token from before the sign-in.
       if (presented !== undefined) sessions.replace(presented, opened.token);

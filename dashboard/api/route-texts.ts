@@ -21,8 +21,8 @@ export const ROUTE_TEXTS: Readonly<Record<RouteKey, string>> = {
   'DELETE /people/:person/sessions':
     'End all sessions of a person: one’s own, or as an administrator of their institution.',
   'GET /wraps': 'The ways to sign in that the account has.',
-  'POST /wraps': 'Add or replace a way to sign in.',
-  'POST /wraps/removal': 'Remove a way to sign in.',
+  'POST /wraps': 'Add or replace a way to sign in; needs a signature.',
+  'POST /wraps/removal': 'Remove a way to sign in; needs a signature.',
   'GET /views/:view': 'What a page of the account said last, sealed by who read it; null for none.',
   'POST /views': 'Keep that for the next device of the account.',
   'GET /advice': 'Grants under which the person has notes, and how many are unread.',

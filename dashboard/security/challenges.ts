@@ -51,14 +51,17 @@ export class Challenges {
     return this.#expiryOf(challenge) > this.#clock.now() && !this.#spent.has(toHex(challenge));
   }
 
-  /** Spends an open challenge. To be called once the signature over it was verified. */
-  redeem(person: Uint8Array, challenge: Uint8Array): Redemption {
+  /**
+   * Spends an open challenge. To be called once the signature over it was verified. Anybody can register, so accounts that
+   * are not approved fill only half of the table.
+   */
+  redeem(person: Uint8Array, challenge: Uint8Array, isApproved = true): Redemption {
     if (!this.isOpen(person, challenge)) return 'invalid';
     const nowMs = this.#clock.now();
     for (const [spent, expiresAtMs] of this.#spent) {
       if (expiresAtMs <= nowMs) this.#spent.delete(spent);
     }
-    if (this.#spent.size >= this.#spentMax) return 'full';
+    if (this.#spent.size >= this.#spentMax / (isApproved ? 1 : 2)) return 'full';
     this.#spent.set(toHex(challenge), this.#expiryOf(challenge));
     return 'redeemed';
   }

@@ -11,6 +11,7 @@ const ID_BYTES = 16;
 const UNKNOWN_AGENT: AgentWords = { browser: 'other', system: 'other' };
 export const SESSION_IDLE_MS = 15 * 60_000;
 export const SESSION_ABSOLUTE_MS = 12 * 3_600_000;
+const FRESH_MS = 60_000;
 
 interface Session {
   /** Names the session to its owner; has nothing to do with the token. */
@@ -23,6 +24,8 @@ interface Session {
   usedAtMs: number;
   /** Opened by an account that nobody has approved yet; these give way first. */
   tentative: boolean;
+  /** Opened outside a browser. */
+  isProgram: boolean;
   wrappingKey: WrappingKey;
 }
 
@@ -61,6 +64,7 @@ export class Sessions {
     signKey: Uint8Array,
     tentative: boolean,
     agent: AgentWords = UNKNOWN_AGENT,
+    isProgram = false,
   ): { id: string; token: string; expiresAtMs: number } | undefined {
     const key = toHex(account);
     const own = this.#byAccount.get(key);
@@ -78,6 +82,7 @@ export class Sessions {
       openedAtMs: nowMs,
       usedAtMs: nowMs,
       tentative,
+      isProgram,
       wrappingKey: new WrappingKey(this.#backend, this.#clock),
     });
     const sessions = this.#byAccount.get(key) ?? new Set<string>();
@@ -103,6 +108,12 @@ export class Sessions {
   /** Under which a browser keeps the account of a live session for its next page. */
   wrappingKeyOf(token: string): Uint8Array | undefined {
     return this.#byHash.get(hashOf(token) ?? '')?.wrappingKey.bytes;
+  }
+
+  /** Whether a program opened this session within the last minute. */
+  isFreshProgram(token: string): boolean {
+    const session = this.#byHash.get(hashOf(token) ?? '');
+    return session?.isProgram === true && this.#clock.now() - session.openedAtMs < FRESH_MS;
   }
 
   /** The first page of a session was opened, or its last one closed. */

@@ -5,6 +5,7 @@ export * from './wire/api-advice.ts';
 export * from './wire/api-mail.ts';
 export { Account, ACCOUNT_NAME_LENGTH_MAX, unlockAccount } from './account/account.ts';
 export type { AccountNode, Unlock, WrapLine } from './account/account.ts';
+export { credentialChangeDigest } from './account/credential-change.ts';
 export { Audit, recordedBy } from './audit/audit.ts';
 export type { AuditList, PlacedLine } from './audit/audit.ts';
 export { AUDIT_FILE_BYTES_MAX, auditBegun, auditStretches, verifyAudit } from './audit/audit-file.ts';

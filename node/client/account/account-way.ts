@@ -3,6 +3,7 @@ import type { AccountSecrets } from '#crypto';
 import type { WrapKind } from '../wire/api-accounts.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
+import { changeCredential } from './credential-change.ts';
 import { hardened } from './hardening.ts';
 
 export interface Way {
@@ -18,7 +19,7 @@ export async function addWay(
   { kind, secrets, label, labelKey }: Way,
   options: CallOptions,
 ): Promise<{ lookup: string }> {
-  const { api, keys } = connection;
+  const { keys } = connection;
   const inner = wrapAccount(secrets, { root: keys.root, person: keys.id });
   const doors = kind === 'passphrase' ? await doorsTo(connection, inner, secrets, options) : [];
   wipe(secrets.key);
@@ -34,7 +35,7 @@ export async function addWay(
       ? {}
       : { doors: doors.map((one) => ({ lookup: toHex(one.lookup), box: toBase64Url(one.box) })) }),
   };
-  await api.bytes({ method: 'POST', path: '/wraps', json }, 1024, options);
+  await changeCredential(connection, '/wraps', json, options);
   return { lookup: json.lookup };
 }
 

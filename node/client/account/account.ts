@@ -36,6 +36,7 @@ import { Connection } from '../wire/connection.ts';
 import type { ConnectionInit } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { NodeApi } from '../wire/node-api.ts';
+import { changeCredential } from './credential-change.ts';
 import { keysUnderId } from './former-keys.ts';
 import { keysOfRecovered } from './recovered-account.ts';
 import { hardened } from './hardening.ts';
@@ -257,8 +258,7 @@ export class Account {
 
   /** @param lookup hex, as `wraps` names it */
   async removeWrap(lookup: string, options: CallOptions = {}): Promise<void> {
-    const json = { lookup };
-    await this.#connection.api.bytes({ method: 'POST', path: '/wraps/removal', json }, 1024, options);
+    await changeCredential(this.#connection, '/wraps/removal', { lookup }, options);
   }
 
   /**

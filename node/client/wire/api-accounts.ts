@@ -1,5 +1,6 @@
 import { base64Url, hex32 } from './api.ts';
 import { BASE64URL, bool, choice, int, list, nullable, object, optional, text } from './wire-shape.ts';
+import type { ShapeOf } from './wire-shape.ts';
 
 /** Doors of one passphrase: one for each institution but the account's own. */
 const DOORS_MAX = 255;
@@ -12,6 +13,13 @@ export type WrapKind = (typeof WRAP_KINDS)[number];
 /** A sealed box of at most ACCOUNT_BOX_BYTES_MAX bytes. */
 const accountBox = text({ pattern: BASE64URL, min: 1, max: 1366 });
 
+/** The account's signature over a change of credentials and a challenge from `POST /session/challenge`. */
+const credentialProof = object({
+  challenge: text({ pattern: BASE64URL, min: 1, max: 86 }),
+  signature: text({ pattern: BASE64URL, min: 86, max: 86 }),
+});
+export type CredentialProof = ShapeOf<typeof credentialProof>;
+
 /**
  * `box` holds the root, `label` what the person calls this way in; the node opens neither. `doors`: the same under the
  * evaluation of each institution that took part, the one of `lookup` among them.
@@ -22,7 +30,11 @@ export const wrapRequestSchema = object({
   box: accountBox,
   label: accountBox,
   doors: optional(list(object({ lookup: hex32, box: accountBox }), { max: DOORS_MAX })),
+  proof: optional(credentialProof),
 });
+export const wrapRemovalRequestSchema = object({ lookup: hex32, proof: optional(credentialProof) });
+/** A request that adds or removes a credential, without its proof. */
+export type CredentialChange = Omit<ShapeOf<typeof wrapRequestSchema>, 'proof'> | { lookup: string };
 export const wrapsSchema = object({
   wraps: list(
     object({

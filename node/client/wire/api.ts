@@ -271,7 +271,7 @@ export const ROUTES = [
     method: 'POST',
     path: '/wraps/removal',
     access: 'session',
-    request: 'unlockRequestSchema',
+    request: 'wrapRemovalRequestSchema',
     response: 'none',
   },
   /** What pages said last, for the next device of who read them. */

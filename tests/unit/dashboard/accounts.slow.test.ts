@@ -3,7 +3,9 @@ import { derivePersonKeys, passkeySalt, sha256, toHex, utf8 } from '#crypto';
 import type { PersonKeys } from '#crypto';
 import { createClient, unlockAccount } from '#node/client';
 import type { PhrClient } from '#node/client';
+import { Connection } from '../../../node/client/wire/connection.ts';
 import { FakeNetwork } from '../client/fake-node.ts';
+import { urlOf } from '../client/fake-wire.ts';
 import { agentWords } from '../../../dashboard/accounts/agent.ts';
 import { backend, FakeServices, idOf } from './fake-services.ts';
 import { eventually, serveFake, trySignIn } from './harness.ts';
@@ -30,8 +32,9 @@ afterAll(async () => served.dashboard.stop());
 
 const place = () => ({ baseUrl: served.origin, chainId: network.chainId, nodeId, backend });
 
-function clientOf(keys: PersonKeys): PhrClient {
+function clientOf(keys: PersonKeys, wire: typeof fetch = fetch): PhrClient {
   return createClient({
+    fetch: wire,
     baseUrl: served.origin,
     genesis: network.genesisBytes,
     nodeId: toHex(nodeId),
@@ -39,6 +42,65 @@ function clientOf(keys: PersonKeys): PhrClient {
     keys,
   });
 }
+
+describe('a change of credentials', () => {
+  const carol = keysOf('carol');
+  const signer = { id: carol.id, ...carol.sign };
+  const lookups = async () => (await clientOf(carol).account.wraps()).map(({ lookup }) => lookup);
+  const post = async (path: string, json: unknown, token: string) =>
+    (await served.ask({ method: 'POST', path: `/api/v1${path}`, json, token })).status;
+  const unsigned = { lookup: toHex(idOf('unsigned')), kind: 'passkey', box: 'AAAA', label: 'AAAA' };
+  beforeAll(async () => {
+    served.services.addAccount(signer);
+    await clientOf(carol).account.addRecoveryCode();
+  });
+
+  it('is refused to a session of a browser without a signature, however its token is sent', async () => {
+    const before = await lookups();
+    const { headers } = await trySignIn(served.ask, served.services, signer, { origin: served.origin });
+    const token = /=([^;]+)/.exec(headers['set-cookie']![0]!)![1]!;
+    expect((await served.ask({ path: '/api/v1/wraps', token })).status).toBe(200);
+    expect(await post('/wraps/removal', { lookup: before[0] }, token)).toBe(401);
+    expect(await post('/wraps', unsigned, token)).toBe(401);
+    expect(await lookups()).toEqual(before);
+  });
+
+  it('by a program of an earlier release makes it sign in again', async () => {
+    const init = { baseUrl: served.origin, genesis: network.genesisBytes, nodeId: toHex(nodeId), backend };
+    const { api, session } = new Connection({ ...init, keys: carol });
+    await session.signIn();
+    const token = await served.signIn(signer);
+    served.clock.advance(60_000);
+    expect(await post('/wraps', unsigned, token)).toBe(401);
+    await api.bytes({ method: 'POST', path: '/wraps', json: unsigned }, 1024, {});
+    expect(await lookups()).toContain(unsigned.lookup);
+  });
+
+  it('is signed for one request and one use', async () => {
+    const token = await served.signIn(signer);
+    const [kept] = await lookups();
+    const statuses: number[] = [];
+    const { account } = clientOf(carol, async (input, init) => {
+      if (!urlOf(input).endsWith('/removal')) return await fetch(input, init);
+      const json = JSON.parse(init?.body as string) as object;
+      for (const body of [{ ...json, lookup: kept }, json, json])
+        statuses.push(await post('/wraps/removal', body, token));
+      return new Response(null, { status: 204 });
+    });
+    await account.removeWrap(toHex(idOf('another credential')));
+    expect(statuses).toEqual([403, 204, 403]);
+    expect(await lookups()).toContain(kept);
+  });
+
+  it('reaches a node of an earlier release, which rejects the signature field', async () => {
+    const { account } = clientOf(carol, (input, init) => {
+      const body = typeof init?.body === 'string' ? init.body.replace('"proof"', '"unknown"') : null;
+      return fetch(input, { ...init, body });
+    });
+    await account.addPasskey({ prf: sha256(utf8('laptop')), label: 'Laptop' });
+    expect(toHex((await unlockAccount(place(), opens('laptop'))).id)).toBe(toHex(carol.id));
+  });
+});
 
 describe('an account at its node', () => {
   it('opens with the passphrase alone, with the passkey alone, and with the recovery code alone', async () => {

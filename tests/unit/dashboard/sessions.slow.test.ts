@@ -167,6 +167,13 @@ describe('challenges', () => {
     clock.advance(CHALLENGE_LIFETIME_MS);
     expect(redeem()).toBe('redeemed');
   });
+
+  it('of accounts that nobody approved leave room for the others', () => {
+    const challenges = new Challenges(backend, new ManualClock(), 2);
+    const redeem = (isApproved: boolean): string =>
+      challenges.redeem(maria.id, challenges.issue(maria.id).challenge, isApproved);
+    expect([redeem(false), redeem(false), redeem(true)]).toEqual(['redeemed', 'full', 'redeemed']);
+  });
 });
 
 describe('signing in', () => {

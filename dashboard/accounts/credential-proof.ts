@@ -1,0 +1,48 @@
+import { DOMAIN, verifyTagged } from '#crypto';
+import type { Backend } from '#crypto';
+import { credentialChangeDigest } from '#node/client';
+import type { CredentialChange, CredentialProof } from '#node/client';
+import { ServiceError } from '#node/services';
+import type { NodeServices } from '#node/services';
+import { bytesOf } from '../api/call.ts';
+import type { Call } from '../api/call.ts';
+import { HttpError } from '../api/errors.ts';
+import type { Challenges } from '../security/challenges.ts';
+import type { Sessions } from '../security/sessions.ts';
+
+const SIGNATURE_BYTES = 64;
+
+export interface CredentialProofParts {
+  services: Pick<NodeServices, 'chainId' | 'nodeId'>;
+  backend: Backend;
+  challenges: Challenges;
+  sessions: Sessions;
+}
+
+/**
+ * Requires the account's signature on a request that adds or removes a credential: a session alone may have been left
+ * behind or stolen. Programs of earlier releases do not sign the request. For them the signature of a sign-in within the
+ * last minute counts, and they answer `unauthorized` by signing in again and repeating the request.
+ *
+ * @throws ServiceError `unauthorized` without a signature, `forbidden` for one that is wrong, expired or already used
+ */
+export function requireCredentialProof(
+  { services, backend, challenges, sessions }: CredentialProofParts,
+  { actor, token = '', body }: Call<CredentialChange & { proof?: CredentialProof | undefined }>,
+): void {
+  const { proof, ...change } = body;
+  if (actor.kind !== 'account') throw new ServiceError('unauthorized');
+  if (proof === undefined) {
+    if (sessions.isFreshProgram(token)) return;
+    throw new ServiceError('unauthorized', { signature: 'missing' });
+  }
+  const { id: person, signPublicKey, state } = actor.account;
+  const challenge = bytesOf(proof.challenge, 'challenge');
+  const signature = bytesOf(proof.signature, 'signature', SIGNATURE_BYTES);
+  const { chainId, nodeId } = services;
+  const digest = credentialChangeDigest({ chainId, nodeId, person }, challenge, change);
+  const isSigned = verifyTagged(backend, DOMAIN.credential, digest, signature, signPublicKey);
+  const redemption = isSigned ? challenges.redeem(person, challenge, state === 'active') : 'invalid';
+  if (redemption === 'full') throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
+  if (redemption === 'invalid') throw new ServiceError('forbidden', { signature: 'invalid' });
+}
