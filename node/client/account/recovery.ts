@@ -13,7 +13,6 @@ import {
   stateKeys,
 } from '#consensus/ledger';
 import type { Recovery } from '#consensus/ledger';
-import { CATEGORIES } from '#node/records';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
@@ -143,22 +142,27 @@ export class Recoveries {
   /** Who has this patient's keys, of those in charge of her, in her place or covering: each can seal them to her again. */
   async helpers(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
     const all = await recipientsOf(this.#connection, patient, options);
-    return all
+    const readers = all
       .filter(({ person: { id, role }, hasKeys }) => hasKeys && role !== 'device' && !equalBytes(id, patient))
       .map(({ person }) => person.id);
+    const outdated = await this.outdated(
+      readers.map((holder) => ({ patient, holder })),
+      options,
+    );
+    return readers.filter((_, i) => outdated[i] === false);
   }
 
   /**
    * A new record for a patient whose keys nobody has any more. What was written before stays sealed for good, even
-   * if the root from before is found later; devices are to be enrolled anew.
+   * if the root from before is found later; devices are to be enrolled anew, and each doctor confirms who she is
+   * with `care.giveKeys` before he writes for her.
    * @throws ClientError `contended` while somebody has the keys: she would be shut out by new ones of the same name
    */
   async startAnew(options: CallOptions = {}): Promise<Submitted> {
     const { id } = this.#connection.keys;
     if ((await this.helpers(id, options)).length > 0)
       throw new ClientError('contended', { what: 'somebody has the keys' });
-    this.#keyrings.ensureSeeds(id, CATEGORIES);
-    return await this.#keyrings.publish(id, { renewed: true }, options);
+    return await this.#keyrings.restart(id, options);
   }
 
   /** By an administrator; `signature` is the new key's (`signKeyChange`), made where the person has it. */

@@ -2,7 +2,9 @@ import { equalBytes, toHex } from '#crypto';
 import {
   inChargeKeys,
   inChargeOf,
-  KEYRING_PLACES,
+  readerKeys,
+  readKeyringEntries,
+  wasGivenKeys,
   readAudit,
   readAuditCount,
   readCovers,
@@ -31,6 +33,9 @@ const ENDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
   'guardianship.end',
   'device.revoke',
 ]);
+
+/** Lines that give a delegate keys of the generation in which they stand. */
+const GRANTS: ReadonlySet<TransactionKind> = new Set<TransactionKind>(['grant.create']);
 
 /** The newest generation of a patient's keys: when it began, and what her list says since. */
 interface Generation {
@@ -62,8 +67,10 @@ export async function hasEndedAccess(
   if (generation === undefined) return true;
   if (isOverByTime(first.get, patient, nowMs, generation)) return true;
   const inCharge = inChargeOf(first.get, patient, nowMs);
-  const since = await changesSince(connection, patient, generation, options);
-  const hasLeft = since.boxHolders.some((id) => !inCharge.some((one) => equalBytes(one, id)));
+  const since = await changesSince(connection, patient, generation, nowMs, options);
+  const hasLeft = since.holders.some(
+    ({ id, isReader }) => !isReader || !inCharge.some((one) => equalBytes(one, id)),
+  );
   if (hasLeft || since.grants.some((one) => one.revokedHeight !== null || one.expiresAtMs <= nowMs))
     return true;
   const holders = [...inCharge, ...since.grants.map(({ delegate }) => delegate)];
@@ -134,23 +141,34 @@ async function hasFallen(
   });
 }
 
-/** Whose assignment, cover, guardianship or device ended with a box of keys, and what was granted since. */
+/**
+ * Who may have lost keys of this generation, and what was granted in it. That is everybody who sealed keys, and everybody
+ * with a box whose assignment, cover, guardianship or device ended; `isReader` if he was given the keys again since.
+ */
 async function changesSince(
   { state }: Connection,
   patient: Uint8Array,
-  { sinceHeight, lines }: Generation,
+  { lines }: Generation,
+  nowMs: number,
   options: CallOptions,
-): Promise<{ boxHolders: Uint8Array[]; grants: Grant[] }> {
+): Promise<{ holders: { id: Uint8Array; isReader: boolean }[]; grants: Grant[] }> {
   const gone = distinct(lines.flatMap(({ kind, subject }) => (ENDS.has(kind) && subject ? [subject] : [])));
-  const grants = lines.flatMap(({ kind, grant }) => (kind === 'grant.create' && grant ? [grant] : []));
-  const boxes = (id: Uint8Array): Uint8Array[] =>
-    KEYRING_PLACES.map((place) => stateKeys.keyring(patient, id, place));
-  const keys = [...gone.flatMap(boxes), ...grants.map(stateKeys.grant)];
-  if (keys.length === 0) return { boxHolders: [], grants: [] };
-  const { get } = await state.read(keys, options);
+  const senders = distinct(lines.flatMap(({ kind, actor }) => (kind === 'keyring.update' ? [actor] : [])));
+  const grants = distinct(lines.flatMap(({ kind, grant }) => (GRANTS.has(kind) && grant ? [grant] : [])));
+  const holders = senders.map((id) => ({ id, isReader: true }));
+  if (gone.length + grants.length === 0) return { holders, grants: [] };
+  const { get } = await state.read(
+    [
+      ...inChargeKeys(patient),
+      ...gone.flatMap((id) => readerKeys(patient, id)),
+      ...grants.map(stateKeys.grant),
+    ],
+    options,
+  );
+  const withBox = gone.filter((id) => readKeyringEntries(get, patient, id).length > 0);
   return {
-    boxHolders: gone.filter((id) => boxes(id).some((key) => get(key) !== undefined)),
-    grants: grants.flatMap((id) => readGrant(get, id) ?? []).filter(({ height }) => height >= sinceHeight),
+    holders: [...holders, ...withBox.map((id) => ({ id, isReader: wasGivenKeys(get, patient, id, nowMs) }))],
+    grants: grants.flatMap((id) => readGrant(get, id) ?? []),
   };
 }
 

@@ -7,7 +7,7 @@ import type { VaultKeyring } from '../account/vault.ts';
 /** What a keyring may hold with what somebody else sealed: half of what a box takes, or less. */
 const FOREIGN_SEEDS_MAX = 6000;
 /** Of one category: more than a life has ends of access, and few enough to be searched. */
-const FOREIGN_GENERATIONS_MAX = 300;
+export const FOREIGN_GENERATIONS_MAX = 300;
 const FOREIGN_CATEGORIES_MAX = 64;
 const FOREIGN_BYTES_MAX = KEYRING_CONTENTS_BYTES_MAX / 2;
 
@@ -22,40 +22,38 @@ export const seedOf = (
   { category, generation }: Pick<Seed, 'category' | 'generation'>,
 ): Seed | undefined => seeds.find((seed) => seed.category === category && seed.generation === generation);
 
-/** Whether one of these is the newest that is known of its category. */
-export const isNewest = (known: readonly Seed[], seeds: readonly Seed[]): boolean =>
-  seeds.some(({ category, generation }) => newestSeed(known, category)?.generation === generation);
+/** Whether `seeds` has the newest of each category in `known`. */
+export const hasNewest = (seeds: readonly Seed[], known: readonly Seed[]): boolean =>
+  [...new Set(known.map(({ category }) => category))].every((category) => {
+    const [newest, offered] = [newestSeed(known, category), newestSeed(seeds, category)];
+    return newest !== undefined && offered !== undefined && equalBytes(newest.seed, offered.seed);
+  });
 
 /**
- * What somebody else seals leaves room for many new generations, and leaves none out: else one box under a made-up
- * generation, or full of whatever, would keep the patient from ever starting anew.
+ * What somebody else seals must leave room for many new generations. It may name none beyond its serial either, or a
+ * departing doctor could plant keys that outrank the generation that follows him.
  * @throws ClientError `record-invalid`
  */
-export function requireRoom(merged: VaultKeyring): void {
-  const generations = new Map<string, number[]>();
-  for (const { category, generation } of merged.seeds)
-    generations.set(category, [...(generations.get(category) ?? []), generation]);
-  const isWhole = [...generations.values()].every(
-    (all) => Math.max(...all) === all.length - 1 && all.length <= FOREIGN_GENERATIONS_MAX,
-  );
+export function requireRoom(merged: VaultKeyring, offered: readonly Seed[], serial: number): void {
+  const generations = Map.groupBy(merged.seeds, ({ category }) => category);
+  const isInOrder =
+    offered.every(({ generation }) => generation <= serial) &&
+    [...generations.values()].every(({ length }) => length <= FOREIGN_GENERATIONS_MAX);
   const hasRoom =
     generations.size <= FOREIGN_CATEGORIES_MAX &&
     merged.seeds.length <= FOREIGN_SEEDS_MAX &&
     contentsOf({ ...merged, kits: [] }).length <= FOREIGN_BYTES_MAX;
   // Nobody could tell these from keys that were overwritten.
   const isSound = !merged.seeds.some(({ seed }) => isWiped(seed));
-  if (!isWhole || !hasRoom || !isSound)
+  if (!isInOrder || !hasRoom || !isSound)
     throw new ClientError('record-invalid', { what: 'keyring without room' });
 }
 
-/** With what is new. A seed that is known is never replaced: whoever sealed another one under its name is wrong. */
+/**
+ * Adds what is new. A seed that is known is never replaced, and a second one under its name does not spoil the rest of the box:
+ * otherwise one doctor who gave two people different seeds would cut them off from each other for good.
+ */
 export function merged(mine: VaultKeyring, contents: KeyringContents): VaultKeyring {
-  for (const seed of contents.seeds) {
-    const known = seedOf(mine.seeds, seed);
-    if (known && !equalBytes(known.seed, seed.seed)) {
-      throw new ClientError('record-invalid', { what: 'keyring conflict' });
-    }
-  }
   const seeds = [...mine.seeds, ...contents.seeds.filter((seed) => !seedOf(mine.seeds, seed))];
   const devices = [...mine.devices, ...contents.devices];
   return {

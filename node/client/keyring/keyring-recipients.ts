@@ -14,11 +14,12 @@ import {
   readCount,
   readInstitution,
   readItem,
+  readKeyring,
   readKitSince,
   readPerson,
   stateKeys,
 } from '#consensus/ledger';
-import type { DecodedTransaction, KeyringEntry, Person } from '#consensus/ledger';
+import type { DecodedTransaction, Get, KeyringEntry, Person } from '#consensus/ledger';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { gatherCommitted } from '../proven/committed.ts';
@@ -39,7 +40,7 @@ export interface Recipient {
 
 /** The patient, whoever is in charge of her or covers for one who is, and her active devices, from the proven state. */
 export async function recipientsOf(
-  { state, genesis }: Connection,
+  { state, genesis, keys }: Connection,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<Recipient[]> {
@@ -60,6 +61,7 @@ export async function recipientsOf(
   const { get, height } = await state.read(
     [
       stateKeys.rules(),
+      stateKeys.keyring(patient, keys.id, 'own'),
       ...inChargeKeys(patient),
       ...wanted.map(stateKeys.person),
       ...inCharge.flatMap((id) => readerKeys(patient, id)),
@@ -89,9 +91,20 @@ export async function recipientsOf(
         : { person, hasKeys: true, needsGift: false };
     const isServed = equalBytes(id, patient) || (backed.some((one) => equalBytes(one, id)) && !hasLeft(home));
     if (!isServed) return [];
-    const hasKeys = wasGivenKeys(get, patient, id, nowMs);
+    const isDoubted = equalBytes(id, patient) && isIdentityUnconfirmed(get, patient, keys.id);
+    const hasKeys = !isDoubted && wasGivenKeys(get, patient, id, nowMs);
     return { person, hasKeys, needsGift: hasGifts && needsGift(get, patient, id, nowMs) };
   });
+}
+
+/**
+ * Whether the patient began anew with keys of her own after a recovery, and `holder` has not yet confirmed who she is. The
+ * ledger cannot tell her from administrators who took her account, so nothing is written under those keys before that.
+ */
+export function isIdentityUnconfirmed(get: Get, patient: Uint8Array, holder: Uint8Array): boolean {
+  const restartHeight = readRestartHeight(get, patient);
+  if (restartHeight === 0 || equalBytes(patient, holder)) return false;
+  return (readKeyring(get, patient, holder, 'own')?.height ?? 0) <= restartHeight;
 }
 
 const distinct = (ids: readonly Uint8Array[]): Uint8Array[] => [
@@ -99,7 +112,7 @@ const distinct = (ids: readonly Uint8Array[]): Uint8Array[] => [
 ];
 
 /**
- * The box that was sealed to this person when the present generation began. The ledger takes a second update under one
+ * The box that was sealed to this person when the generation of this serial began. The ledger takes a second update under one
  * serial, so of two clients that start a generation at the same time the order of the blocks says whose it is.
  */
 export async function firstBoxOf(

@@ -13,9 +13,14 @@ import { isWiped, newestSeed } from './keyring-merging.ts';
 import { recipientsOf } from './keyring-recipients.ts';
 import type { Recipient } from './keyring-recipients.ts';
 
+/** Fact of the error for a sender who is in charge but was not given the keys. */
+export const NOT_A_READER = 'not a reader';
+
 interface Sealing {
   readonly contents: KeyringContents;
   readonly kitSerial: number;
+  /** The serial of the newest seeds, which a `keyring.give` names. */
+  readonly giftSerial: number;
   readonly derive: (seed: Seed, period: string) => Compartment;
   /** People whom the user has chosen to make readers. Nobody else who lacks the keys gets a box. */
   readonly newReaders: readonly Uint8Array[];
@@ -32,7 +37,7 @@ export async function sealContents(
   options: CallOptions,
 ): Promise<{ submitted: Submitted; own: CID | undefined }> {
   const { keys, submission, blocks } = connection;
-  const { contents, kitSerial } = sealing;
+  const { contents, kitSerial, giftSerial } = sealing;
   const { patient } = contents;
   const recipients = chosen(await recipientsOf(connection, patient, options), keys.id, sealing);
   const sealed = recipients.flatMap((recipient) => {
@@ -55,7 +60,13 @@ export async function sealContents(
     submitted = await submission.submit('keyring.update', body, options);
   }
   for (const { person, box } of boxes.filter(isGift)) {
-    const body = { patient, recipient: person.id, recipientKey: person.keys.sign, box, kitSerial };
+    const body = {
+      patient,
+      recipient: person.id,
+      recipientKey: person.keys.sign,
+      box,
+      kitSerial: giftSerial,
+    };
     submitted = await submission.submit('keyring.give', body, options);
   }
   if (submitted === undefined) throw new ClientError('no-access', { what: 'nobody to seal the keys to' });
@@ -80,7 +91,7 @@ function chosen(
   const handedBack = named.filter(
     ({ person, hasKeys }) => !hasKeys && equalBytes(person.id, contents.patient),
   );
-  if (handedBack.length === 0) throw new ClientError('no-access', { what: 'not a reader' });
+  if (handedBack.length === 0) throw new ClientError('no-access', { what: NOT_A_READER });
   return handedBack;
 }
 

@@ -1,28 +1,20 @@
 import { deriveCompartment, equalBytes, toHex, writerKit } from '#crypto';
 import type { Compartment, CompartmentName, SealKeyPair, WriterKit } from '#crypto';
-import {
-  inChargeKeys,
-  inChargeOf,
-  KEYRING_PLACES,
-  readKeyring,
-  readKitSerial,
-  readPerson,
-  readSignKeysAt,
-  stateKeys,
-} from '#consensus/ledger';
+import { KEYRING_PLACES, readKitSerial, readPerson, stateKeys } from '#consensus/ledger';
 import type { KeyringEntry, Person } from '#consensus/ledger';
 import { CATEGORIES } from '#node/records';
 import { ClientError, isLedgerRefusal } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
-import { isNewest, isWiped, merged, newestSeed, requireRoom, seedOf } from './keyring-merging.ts';
-import { openKeyring, SHUT } from './keyring-box.ts';
-import type { DevicePlan, KeyringContents, Seed } from './keyring-contents.ts';
+import { isWiped, newestSeed, seedOf } from './keyring-merging.ts';
+import type { DevicePlan, Seed } from './keyring-contents.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Submitted } from '../wire/submission.ts';
 import type { VaultKeyring } from '../account/vault.ts';
 import { hasEndedAccess } from './ended-access.ts';
+import { KeyringLoader } from './keyring-loader.ts';
+import type { KeyringStatus } from './keyring-loader.ts';
 import { firstBoxOf } from './keyring-recipients.ts';
-import { sealContents } from './keyring-sealing.ts';
+import { NOT_A_READER, sealContents } from './keyring-sealing.ts';
 
 /** How often keys are sealed again that somebody else was faster to change. */
 const ATTEMPTS_MAX = 5;
@@ -38,11 +30,16 @@ interface PublishInit {
   readonly newReaders?: readonly Uint8Array[];
 }
 
-/** What a box brought, and whether who sealed it is in charge now: others' keys are good for reading alone. */
-interface Taken {
-  readonly contents: KeyringContents;
-  readonly isTrusted: boolean;
-}
+/** Brings something that depends on the newest generation up to date. It must be cheap when there is nothing to do. */
+type RenewalStep = (patient: Uint8Array, options: CallOptions) => Promise<void>;
+
+const UNLOADED: KeyringStatus = {
+  serial: 0,
+  ledgerSerial: 0,
+  isSuspect: false,
+  isOwnBoxBehind: false,
+  isUnconfirmed: false,
+};
 
 /**
  * The sealed keyring (SCHEME 7): seeds for the patient and her custodians, writer kits for her devices, as X-Wing
@@ -52,23 +49,35 @@ export class Keyrings {
   readonly #connection: Connection;
   /** Derived compartments: a multiplication each, and a search over years asks for hundreds. */
   readonly #compartments = new Map<string, Compartment>();
-  /** Serial of the entry that was loaded last, by patient. */
-  readonly #serials = new Map<string, number>();
-  /** The serial of the ledger as `load` has seen it: what is sealed then replaces nothing that came since. */
-  readonly #loaded = new Map<string, number>();
-  /** Kits that a device found in each box, by its link. */
-  readonly #kits = new Map<string, WriterKit[]>();
-  /** Patients of whom somebody who is not in charge brought the newest keys, as hex. */
-  readonly #planted = new Set<string>();
+  readonly #loader: KeyringLoader;
+  /** As of the last `load` or sealing, by patient (hex). */
+  readonly #statuses = new Map<string, KeyringStatus>();
+  readonly #steps: RenewalStep[] = [];
+  /** Patients (hex) whose steps are running. */
+  readonly #stepping = new Set<string>();
   #renewed: Promise<unknown> = Promise.resolve();
 
   constructor(connection: Connection) {
     this.#connection = connection;
+    this.#loader = new KeyringLoader(connection);
+  }
+
+  status(patient: Uint8Array): KeyringStatus {
+    return this.#statuses.get(toHex(patient)) ?? UNLOADED;
   }
 
   /** What an anchor names: the serial of the keyring from which `kit` takes its kits (SCHEME 3). */
   kitSerial(patient: Uint8Array): number {
-    return this.#serials.get(toHex(patient)) ?? 0;
+    return this.status(patient).serial;
+  }
+
+  /**
+   * Adds a step that runs at the end of every `loadToSeal` and `startGeneration` of a client that holds seeds. A step may
+   * call `loadToSeal` itself. If it fails with a `ClientError` the write goes on, and the next one tries again: whoever
+   * depends on the step must be able to see that it is outstanding.
+   */
+  afterRenewal(step: RenewalStep): void {
+    this.#steps.push(step);
   }
 
   /** What the vault holds for this patient, without asking anybody. */
@@ -91,93 +100,16 @@ export class Keyrings {
   /**
    * The keyring as the ledger has it now, merged into what is remembered. Empty when nothing was ever sealed to us.
    * `seal`: the key that it was sealed to, if that is a former one.
-   *
-   * What somebody in charge sealed to others is worth a look and no more: a box that does not open, or contradicts what
-   * is known, is left aside when another place has one that does.
-   * @throws ClientError `record-invalid` when nothing opens, or a box contradicts what is known
+   * @throws ClientError `record-invalid` when nothing opens
    */
   async load(
     patient: Uint8Array,
     options: CallOptions = {},
     seal: SealKeyPair = this.#connection.keys.seal,
   ): Promise<VaultKeyring> {
-    const { state, keys, genesis } = this.#connection;
-    const name = toHex(patient);
     const mine = this.remembered(patient);
-    const isPatient = equalBytes(patient, keys.id);
-    const places = KEYRING_PLACES.map((place) => stateKeys.keyring(patient, keys.id, place));
-    const proven = await state.read([...places, stateKeys.kits(patient), ...inChargeKeys(patient)], options);
-    const inCharge = inChargeOf(proven.get, patient, proven.header?.time ?? genesis.timeMs);
-    const seen: KeyringEntry[] = [];
-    let fault: ClientError | undefined;
-    this.#planted.delete(name);
-    this.#loaded.set(name, readKitSerial(proven.get, patient));
-    for (const place of KEYRING_PLACES) {
-      const entry = readKeyring(proven.get, patient, keys.id, place);
-      if (entry === undefined) continue;
-      const link = entry.box.toString();
-      const isKnown = seal === keys.seal && mine.boxes.includes(link);
-      if (isKnown && (mine.seeds.length > 0 || this.#kits.has(link))) {
-        seen.push(entry);
-        continue;
-      }
-      const taken = await this.#take(mine, entry, { seal, inCharge }, options);
-      if (taken instanceof ClientError) {
-        if (taken.facts['what'] !== SHUT && place !== 'custodian') throw taken;
-        if (isPatient && place === 'custodian') seen.push(entry);
-        else fault ??= taken;
-      } else if (!taken.isTrusted && isNewest(mine.seeds, taken.contents.seeds)) {
-        // Not remembered: it is looked at again until a newer generation is there.
-        this.#planted.add(name);
-      } else seen.push(entry);
-    }
-    if (seen.length === 0 && fault !== undefined && !this.#planted.has(name)) throw fault;
-    this.#serials.set(name, Math.max(0, ...seen.map(({ kitSerial }) => kitSerial ?? 0)));
-    mine.boxes = seen.map(({ box }) => box.toString());
-    mine.kits = this.#newestKits(seen, inCharge);
+    this.#statuses.set(toHex(patient), await this.#loader.load(mine, seal, options));
     return mine;
-  }
-
-  /**
-   * A device writes with the kits of one box: the newest of the patient or of somebody who is in charge now. What others
-   * gave it would lead its readings past her.
-   */
-  #newestKits(seen: readonly KeyringEntry[], inCharge: readonly Uint8Array[]): WriterKit[] {
-    const [newest] = seen
-      .filter(({ by }) => inCharge.some((id) => equalBytes(id, by)))
-      .toSorted((a, b) => b.height - a.height);
-    return (newest && this.#kits.get(newest.box.toString())) ?? [];
-  }
-
-  /** Opens an entry and merges it into `mine`; gives what is wrong with it, and then nothing was merged. */
-  async #take(
-    mine: VaultKeyring,
-    entry: KeyringEntry,
-    { seal, inCharge }: { seal: SealKeyPair; inCharge: readonly Uint8Array[] },
-    options: CallOptions,
-  ): Promise<Taken | ClientError> {
-    const { state, keys } = this.#connection;
-    const { patient } = mine;
-    // Whoever sealed it may have other keys by now: what counts is the one of the entry's block.
-    const sender = await state.read([stateKeys.person(entry.by), stateKeys.keyHistory(entry.by)], options);
-    const signKeys = readSignKeysAt(sender.get, entry.by, entry.height);
-    const isTrusted =
-      inCharge.some((id) => equalBytes(id, entry.by)) &&
-      readPerson(sender.get, entry.by)?.status === 'active';
-    try {
-      const contents = await openKeyring(this.#connection, entry, seal, { patient, signKeys }, options);
-      if (!equalBytes(contents.patient, patient))
-        throw new ClientError('record-invalid', { what: 'keyring' });
-      const next = merged(mine, contents);
-      if (![keys.id, patient].some((id) => equalBytes(entry.by, id))) requireRoom(next);
-      Object.assign(mine, next);
-      const kits = contents.kits.filter(({ writer }) => equalBytes(writer, keys.id));
-      this.#kits.set(entry.box.toString(), kits);
-      return { contents, isTrusted };
-    } catch (error) {
-      if (error instanceof ClientError && error.code === 'record-invalid') return error;
-      throw error;
-    }
   }
 
   /** A person or device in the proven state. @throws ClientError `not-found` */
@@ -230,32 +162,69 @@ export class Keyrings {
     const mine = this.remembered(patient);
     const missing = categories.filter((category) => !newestSeed(mine.seeds, category));
     for (const category of missing) {
-      mine.seeds.push({ category, generation: 0, seed: this.#connection.backend.random(32) });
+      const seed = { category, generation: 0, seed: this.#connection.backend.random(32) };
+      this.#loader.drawn.add(seed);
+      mine.seeds.push(seed);
       mine.isPublished = false;
     }
   }
 
   /**
    * As `load`, before anything is sealed: a new generation starts when somebody's access has ended since the last began,
-   * or when the newest keys came from one who is not in charge. Whoever seals next does it, once for all that ended.
+   * or when the newest keys are suspect or missing. Whoever seals next does it, once for all that ended.
+   * @throws ClientError `no-access` until this person has confirmed a patient who began anew
    */
-  loadToSeal(patient: Uint8Array, options: CallOptions = {}): Promise<VaultKeyring> {
-    const mine = this.#renewed.then(() => this.#loadToSeal(patient, options));
-    this.#renewed = mine.catch(() => undefined);
+  async loadToSeal(patient: Uint8Array, options: CallOptions = {}): Promise<VaultKeyring> {
+    const renewed = this.#renewed.then(() => this.#loadToSeal(patient, options));
+    this.#renewed = renewed.catch(() => undefined);
+    const mine = await renewed;
+    if (mine.seeds.length > 0) await this.#runSteps(patient, options);
     return mine;
   }
 
   async #loadToSeal(patient: Uint8Array, options: CallOptions): Promise<VaultKeyring> {
     const mine = await this.load(patient, options);
+    this.#requireConfirmed(patient);
     for (let attempt = 1; mine.seeds.length > 0; attempt += 1) {
-      const isPlanted = this.#planted.has(toHex(patient));
-      if (!isPlanted && !(await hasEndedAccess(this.#connection, patient, options))) break;
-      if ((await this.#renew(mine, [], options)) !== undefined) break;
+      const { isSuspect, serial, ledgerSerial } = this.status(patient);
+      const isStale =
+        isSuspect || serial < ledgerSerial || (await hasEndedAccess(this.#connection, patient, options));
+      if (!isStale || (await this.#renew(mine, [], options)) !== undefined) break;
       // Another client was faster: its generation is as good, if it began late enough.
       if (attempt === ATTEMPTS_MAX) throw new ClientError('contended', { what: 'keyring' });
       await this.load(patient, options);
     }
+    // The patient keeps her own copy of what others started, so that her next sign-in need not look through the blocks.
+    if (this.status(patient).isOwnBoxBehind) await this.publish(patient, { renewed: false }, options);
     return mine;
+  }
+
+  #requireConfirmed(patient: Uint8Array): void {
+    if (this.status(patient).isUnconfirmed)
+      throw new ClientError('no-access', { what: 'identity not confirmed' });
+  }
+
+  async #runSteps(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const name = toHex(patient);
+    if (this.#stepping.has(name)) return;
+    this.#stepping.add(name);
+    try {
+      // A generation that began meanwhile found the steps running, and left them to this call.
+      for (
+        let serial = -1, round = 0;
+        serial !== this.kitSerial(patient) && round < ATTEMPTS_MAX;
+        round += 1
+      ) {
+        serial = this.kitSerial(patient);
+        for (const step of this.#steps) {
+          await step(patient, options).catch((error: unknown) => {
+            if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
+          });
+        }
+      }
+    } finally {
+      this.#stepping.delete(name);
+    }
   }
 
   /**
@@ -270,7 +239,10 @@ export class Keyrings {
     const mine = this.remembered(patient);
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
       const submitted = await this.#renew(mine, categories, options);
-      if (submitted !== undefined) return submitted;
+      if (submitted !== undefined) {
+        await this.#runSteps(patient, options);
+        return submitted;
+      }
       await this.load(patient, options);
     }
     throw new ClientError('contended', { what: 'keyring' });
@@ -283,9 +255,12 @@ export class Keyrings {
     options: CallOptions,
   ): Promise<Submitted | undefined> {
     const all = new Set([...mine.seeds.map(({ category }) => category), ...categories]);
+    const { serial, ledgerSerial } = this.status(mine.patient);
+    // Numbers of generations that this client was not given are taken.
+    const step = 1 + ledgerSerial - serial;
     const seeds = [...all].map((category) => ({
       category,
-      generation: (newestSeed(mine.seeds, category)?.generation ?? -1) + 1,
+      generation: (newestSeed(mine.seeds, category)?.generation ?? -step) + step,
       seed: this.#connection.backend.random(32),
     }));
     try {
@@ -294,20 +269,15 @@ export class Keyrings {
         { renewed: true },
         options,
       );
-      const first = await firstBoxOf(this.#connection, mine.patient, this.#serialOf(mine.patient), options);
+      const first = await firstBoxOf(this.#connection, mine.patient, this.kitSerial(mine.patient), options);
       if (first !== undefined && !mine.boxes.includes(first.box.toString()))
         return await this.#follow(mine, first, options);
       mine.seeds = [...mine.seeds, ...seeds];
-      this.#planted.delete(toHex(mine.patient));
       return submitted;
     } catch (error) {
       if (isLedgerRefusal(error, ...OVERTAKEN)) return undefined;
       throw error;
     }
-  }
-
-  #serialOf(patient: Uint8Array): number {
-    return this.#loaded.get(toHex(patient)) ?? 0;
   }
 
   /** Takes over the generation that was there first, and seals that where one's own was written over it. */
@@ -316,7 +286,7 @@ export class Keyrings {
     first: KeyringEntry,
     options: CallOptions,
   ): Promise<Submitted | undefined> {
-    const taken = await this.#take(mine, first, { seal: this.#connection.keys.seal, inCharge: [] }, options);
+    const taken = await this.#loader.take(mine, first, this.#connection.keys.seal, options);
     if (taken instanceof ClientError) return undefined;
     return await this.publish(mine.patient, { renewed: false }, options);
   }
@@ -343,6 +313,14 @@ export class Keyrings {
     }
   }
 
+  /** Draws seeds for a patient of whose keys nothing opens any more, under the next serial. */
+  async restart(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const { get } = await this.#connection.state.read([stateKeys.kits(patient)], options);
+    this.#statuses.set(toHex(patient), { ...UNLOADED, ledgerSerial: readKitSerial(get, patient) });
+    this.ensureSeeds(patient, CATEGORIES);
+    return await this.publish(patient, { renewed: true }, options);
+  }
+
   /** Makes these people readers, see `Care.giveKeys`. */
   async give(
     patient: Uint8Array,
@@ -350,6 +328,14 @@ export class Keyrings {
     options: CallOptions = {},
   ): Promise<Submitted> {
     const mine = await this.load(patient, options);
+    const isConfirming =
+      this.status(patient).isUnconfirmed && newReaders.some((id) => equalBytes(id, patient));
+    if (!isConfirming) {
+      await this.loadToSeal(patient, options).catch((error: unknown) => {
+        // A doctor who is assigned again cannot renew keys, but can hand the old ones back.
+        if (!(error instanceof ClientError) || error.facts['what'] !== NOT_A_READER) throw error;
+      });
+    }
     if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
     if (mine.seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
     return await this.publish(patient, { renewed: false, newReaders }, options);
@@ -358,17 +344,27 @@ export class Keyrings {
   async #seal(contents: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
     const { renewed, newReaders = [] } = init;
     const { patient } = contents;
-    const kitSerial = this.#serialOf(patient) + (renewed ? 1 : 0);
+    if (!newReaders.some((id) => equalBytes(id, patient))) this.#requireConfirmed(patient);
+    const { serial, ledgerSerial } = this.status(patient);
+    const kitSerial = renewed ? ledgerSerial + 1 : ledgerSerial;
+    // Keys from an earlier assignment are handed back under the serial that they belong to.
+    const giftSerial = renewed ? kitSerial : serial;
     const derive = (seed: Seed, period: string): Compartment => this.#derive(seed, period);
     const { submitted, own } = await sealContents(
       this.#connection,
-      { contents, kitSerial, derive, newReaders },
+      { contents, kitSerial, giftSerial, derive, newReaders },
       options,
     );
     const mine = this.remembered(patient);
     if (own) mine.boxes = [...mine.boxes.slice(1 - KEYRING_PLACES.length), own.toString()];
-    this.#serials.set(toHex(patient), kitSerial);
-    this.#loaded.set(toHex(patient), kitSerial);
+    const isSuspect = !renewed && this.status(patient).isSuspect;
+    if (own)
+      this.#statuses.set(toHex(patient), {
+        ...UNLOADED,
+        serial: kitSerial,
+        ledgerSerial: kitSerial,
+        isSuspect,
+      });
     mine.isPublished = true;
     return submitted;
   }

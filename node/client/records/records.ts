@@ -3,13 +3,14 @@ import { unanchored, uploadedOnce } from './anchored-content.ts';
 import type { UnanchoredInit } from './anchored-content.ts';
 import type { OpeningKey } from '#crypto';
 import type { RecordEntry, ReportAction } from '#consensus/ledger';
-import { inChargeKeys, KEYRING_PLACES, readRecord, stateKeys } from '#consensus/ledger';
+import { readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError, ledgerRefusalOf } from '../wire/client-error.ts';
 import { mapConcurrently } from '../wire/concurrency.ts';
 import type { Connection } from '../wire/connection.ts';
 import { checkAborted } from '../wire/deadline.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
+import { keyringKeys } from '../keyring/keyring-loader.ts';
 import { AccessReports } from './access-reports.ts';
 import { findNamed } from './named-record.ts';
 import type { NamedRecord, RecordName } from './named-record.ts';
@@ -157,9 +158,7 @@ export class Records {
   ): Promise<void> {
     const { keys, state } = this.#connection;
     const about = patients.flatMap((patient) => [
-      ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, keys.id, place)),
-      ...inChargeKeys(patient),
-      stateKeys.kits(patient),
+      ...keyringKeys(patient, keys.id),
       stateKeys.person(patient),
       stateKeys.keyHistory(patient),
       stateKeys.writers(patient),

@@ -34,7 +34,6 @@ async function covering(clinic: Clinic): Promise<PhrClient> {
   const { network, maria, alice: doctor, bob } = clinic;
   const patient = maria.keys.id;
   await doctor.guardians.cover({ patient, doctors: [bob.keys.id], untilMs: network.timeMs + DAY_MS });
-  await doctor.care.startGeneration(patient);
   return bob;
 }
 
@@ -43,7 +42,7 @@ async function guarding({ network, maria, alice: doctor, administrators }: Clini
   const [patient, guardian] = [maria.keys.id, gwen.keys.id];
   await administrators[0]!.guardians.propose({ patient, guardian, untilMs: network.timeMs + DAY_MS });
   await administrators[1]!.guardians.confirm(patient, guardian);
-  await doctor.care.startGeneration(patient);
+  await doctor.care.giveKeys(patient, guardian);
   return gwen;
 }
 

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createGrant, deriveCompartment, DOMAIN, encode, hash, sealBox, toHex } from '#crypto';
-import { nodesOf } from '#consensus/ledger';
+import { KIT_GRACE_HEIGHTS, nodesOf } from '#consensus/ledger';
 import { admit, failure, NOVEMBER, openClinic, readings, textsOf } from './clinic.ts';
 import type { Clinic } from './clinic.ts';
 
@@ -64,7 +64,8 @@ describe('a custodian who seals false keys', () => {
     await maria.care.endAssignment(patient, alice.keys.id);
     expect(await load()).toBe('nothing thrown');
     const { seeds } = maria.vault.keyrings[0]!;
-    const newest = seeds.find(({ category, generation }) => category === 'vital-signs' && generation === 1);
+    const newest = seeds.findLast(({ category }) => category === 'vital-signs');
+    expect(newest!.generation).toBe(2);
     expect(toHex(newest!.seed)).not.toBe('02'.repeat(32));
   });
 
@@ -106,7 +107,7 @@ describe('a custodian who seals false keys', () => {
     for (let i = 0; i < 32; i++) doctors.push((await admit(network, `doctor ${i}`, 'doctor')).keys.id);
     const untilMs = network.timeMs + 24 * 3_600_000;
     for (const part of [doctors.slice(0, 16), doctors.slice(16)])
-      await alice.submit('cover.create', { patient, doctors: part, untilMs });
+      await alice.guardians.cover({ patient, doctors: part, untilMs });
     await maria.care.startGeneration(patient);
     const [some] = administrators;
     expect(some).toBeDefined();
@@ -156,7 +157,7 @@ describe('a custodian who seals false keys', () => {
     const { hits } = await anew.records.search(selection);
     expect(textsOf(await anew.records.openAll(hits))).toEqual(textsOf(readings(2)));
     // Nor does it keep her from writing, although the serial of the kits went up.
-    network.height += 300;
+    for (let i = 0; i <= KIT_GRACE_HEIGHTS; i++) network.commit([]);
     await anew.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 24)) });
   });
 

@@ -42,8 +42,10 @@ describe('a record that is sealed to keys that went', () => {
     expect(await again.recoveries.helpers(patient)).toEqual([alice.keys.id]);
     // Nobody takes the keys of the doctor's patient away by starting anew, and nobody else can help.
     expect(await failure(again.recoveries.startAnew())).toBe('contended');
-    expect(await failure(bob.care.startGeneration(patient))).toBe('no-access');
+    expect(await failure(bob.care.giveKeys(patient, patient))).toBe('no-access');
     await alice.care.startGeneration(patient);
+    expect(await failure(opened(again, patient))).toBe('record-invalid');
+    await alice.care.giveKeys(patient, patient);
     expect(await opened(again, patient)).toEqual(textsOf(readings(2)));
     expect(await again.recoveries.outdated(pair)).toEqual([false]);
     await again.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 23)) });
