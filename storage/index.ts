@@ -12,7 +12,7 @@ export {
 } from './backup.ts';
 export type { BlockCount, CopyOptions } from './backup.ts';
 export { compactDatabase } from './compaction.ts';
-export { syncDirectoryNow } from './durable-file.ts';
+export { replaceFile, syncDirectoryNow } from './durable-file.ts';
 export { holderOf, lockDirectory } from './directory-lock.ts';
 export { DISK_RESERVE_BYTES, DiskSpace } from './disk-space.ts';
 export { BLOCK_BYTES_MAX, DurableBlockstore, openBlockstore } from './durable-blockstore.ts';

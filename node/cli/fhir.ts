@@ -8,6 +8,7 @@ import type { Command, CommandArgs, ExitCode } from './command.ts';
 import { readPassphrase } from './passphrase.ts';
 import { registrationFor } from './fhir-registration.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from './person-client.ts';
+import { reportDirectory } from './report-directory.ts';
 import { readSmallFile, readText, writeNew } from './small-file.ts';
 
 const PORT_DEFAULT = 7_490;
@@ -27,6 +28,8 @@ ${PERSON_HELP}
   --url <url>                address of a proxy before it, with /fhir at the end
   --notify <origin>,...      where subscribers may be told, besides this machine
   --subscriptions <file>     keeps subscriptions, with the headers that they send, for the next start
+  --audit-queue <directory>  keeps audit lines, sealed, while the network has no quorum, so that reading goes on.
+                             Without it a read that needs a new line is answered with 503 until the quorum is back
   --data <directory>         in place of an account: patients who enrolled this system as "phr gateway" has it. It
                              writes for them and can read nothing
   --number-system <uri>      of the identifiers by which a hospital names its patients, and these enrolments
@@ -43,6 +46,7 @@ ${PERSON_HELP}
     clients: { type: 'string' },
     notify: { type: 'string' },
     subscriptions: { type: 'string' },
+    'audit-queue': { type: 'string' },
     data: { type: 'string' },
     'number-system': { type: 'string' },
     registrar: { type: 'string' },
@@ -65,7 +69,11 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   const onFailure = (error: unknown): void =>
     io.err(`${JSON.stringify({ event: 'failure', code: codeOf(error) })}\n`);
   const personAccount = async (): Promise<Account> => {
-    const client = await connectPerson(args);
+    const queue = textOption(values, 'audit-queue');
+    const client = await connectPerson(
+      args,
+      queue === undefined ? undefined : reportDirectory(resolve(io.cwd, queue)),
+    );
     return new PersonAccount(client, onFailure, await registrationFor(client, args));
   };
   const served =

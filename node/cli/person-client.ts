@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { CryptoError, derivePersonKeys, unwrapRoot } from '#crypto';
 import type { Backend, PersonKeys } from '#crypto';
 import { ClientError, connect, isPrivateWay, openVault } from '#node/client';
-import type { PhrClient, Unlock, Vault } from '#node/client';
+import type { PhrClient, ReportStore, Unlock, Vault } from '#node/client';
 import { numberOption, requiredOption, textOption, UsageError } from './command.ts';
 import type { CommandArgs } from './command.ts';
 import { readGenesisFile } from './genesis-file.ts';
@@ -54,7 +54,10 @@ export const PERSON_HELP = `
  * belong now.
  * @throws UsageError, CryptoError `open-failed` for a wrong passphrase, ClientError `unreachable`
  */
-export async function connectPerson({ values, io }: Pick<CommandArgs, 'values' | 'io'>): Promise<PhrClient> {
+export async function connectPerson(
+  { values, io }: Pick<CommandArgs, 'values' | 'io'>,
+  reportStore?: ReportStore,
+): Promise<PhrClient> {
   const node = nodeOriginOf(requiredOption(values, 'node'));
   // What is wrong with it is said before a key is read and a node asked.
   patienceMsOf(values);
@@ -66,7 +69,7 @@ export async function connectPerson({ values, io }: Pick<CommandArgs, 'values' |
   await nodeIdAt(node, io.signal);
   const members = textOption(values, 'members');
   try {
-    return await connect({ node, genesis, backend, members, ...opened }, { signal: io.signal });
+    return await connect({ node, genesis, backend, members, reportStore, ...opened }, { signal: io.signal });
   } catch (error) {
     if (error instanceof ClientError && error.code === 'not-found')
       throw new UsageError('--node is no institution of this network');

@@ -18,7 +18,7 @@ type WayIn =
   | { readonly unlock: Unlock; readonly keys?: never };
 
 export type ConnectInit = WayIn &
-  Pick<ConnectionInit, 'genesis' | 'vault' | 'members' | 'fetch'> & {
+  Pick<ConnectionInit, 'genesis' | 'vault' | 'members' | 'fetch' | 'reportStore'> & {
     /** Origin of the institution's node, such as `https://phr.hospital.example`. */
     readonly node: string;
     /** The one for browsers when absent; `phr-mesh/native` has a faster one for Node. */
@@ -44,7 +44,7 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
   const shared = { baseUrl, backend, fetch: fetchFunction, vault, members };
   const place = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
   const keys = init.keys ?? (await unlockAccount(place, init.unlock, options));
-  const client = createClient({ ...shared, genesis, nodeId, keys });
+  const client = createClient({ ...shared, genesis, nodeId, keys, reportStore: init.reportStore });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
   if (!isFounder && !(await client.consortium.members(options)).some(({ id }) => toHex(id) === nodeId))
     throw new ClientError('not-found', { what: 'node' });

@@ -38,6 +38,7 @@ export { connect } from './connect.ts';
 export type { ConnectInit } from './connect.ts';
 export type { ConnectionInit } from './wire/connection.ts';
 export type { KeptKeyrings } from './keyring/keyring-box.ts';
+export type { ReportStore } from './records/report-queue.ts';
 export { mapConcurrently } from './wire/concurrency.ts';
 export { Consortium } from './institutions/consortium.ts';
 export type { Departure } from './institutions/departure.ts';

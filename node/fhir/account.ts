@@ -1,11 +1,14 @@
 import { fromHex, toHex } from '#crypto';
-import { mapConcurrently } from '#node/client';
+import { ledgerRefusalOf, mapConcurrently } from '#node/client';
 import type { CallOptions, PhrClient, UploadRecord } from '#node/client';
 import type { Resource } from '#node/records';
-import { Chart } from './chart.ts';
+import { Chart, indexed } from './chart.ts';
 import type { ChartScope, ChartView } from './chart.ts';
 import type { Asker } from './exchange.ts';
+import { FhirError } from './fhir-error.ts';
 import type { PatientRegistration } from './registration.ts';
+import { showRecord } from './shown.ts';
+import type { Shown } from './shown.ts';
 
 /** Opened records that are held in memory, of all patients together: whose nobody asked for the longest go first. */
 const OPENED_MAX = 200_000;
@@ -13,8 +16,10 @@ const OPENED_MAX = 200_000;
 const PERSON_MS = 5_000;
 const FEW_PATIENTS = 16;
 
-/** Lines for the lists of patients that one block takes: after a first search there are hundreds. */
+/** Audit lines that are sent for one block: a first search needs hundreds. */
 const LINES_TOGETHER = 32;
+/** How often queued audit lines are sent. */
+const FLUSH_EVERY_MS = 10_000;
 
 /** How long a doctor whose charge of a patient has ended may still be answered. */
 const PATIENTS_MS = 5_000;
@@ -34,6 +39,11 @@ export interface Account {
     scope: ChartScope,
     options: CallOptions,
   ): Promise<ReadonlyMap<string, ChartView>>;
+  /**
+   * Must resolve before these resources leave the server: it writes their audit lines. An export always gets lines; an
+   * opening does unless the record has one of the last hour.
+   */
+  report(shown: readonly Shown[], action: 'open' | 'export', options: CallOptions): Promise<void>;
   /** Registers whom a new Patient describes and gives her id (hex); absent where patients do that themselves. */
   readonly register?: (resource: Resource, place: string, options: CallOptions) => Promise<string>;
   /** Writes into this patient's record. */
@@ -46,7 +56,7 @@ export interface Account {
     records: readonly UploadRecord[],
     options: CallOptions,
   ): Promise<readonly UploadRecord[]>;
-  /** What was written here need not be opened, and nobody has to be told that it was. */
+  /** What was written here need not be opened. */
   remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void;
   /** Of the newest block. */
   ledgerTimeMs(options: CallOptions): Promise<number>;
@@ -66,12 +76,15 @@ export class PersonAccount implements Account {
   readonly register?: NonNullable<Account['register']>;
   readonly #onFailure: (error: unknown) => void;
   #patients: { readonly ids: readonly string[]; readonly untilMs: number } = { ids: [], untilMs: 0 };
-  #reported: Promise<void> = Promise.resolve();
+  readonly #closed = new AbortController();
+  #flushing: Promise<void>;
+  #flushTimer: NodeJS.Timeout | undefined;
   #holder: Holder | undefined;
 
   constructor(client: PhrClient, onFailure: (error: unknown) => void, registration?: PatientRegistration) {
     this.#client = client;
     this.#onFailure = onFailure;
+    this.#flushing = this.#flushQueued();
     if (registration !== undefined)
       this.register = async (...args) => {
         const id = await registration.register(...args);
@@ -122,11 +135,38 @@ export class PersonAccount implements Account {
     options: CallOptions,
   ): Promise<ReadonlyMap<string, ChartView>> {
     const ageMs = scope === 'person' && patients.length > FEW_PATIENTS ? PERSON_MS : 0;
-    const views = await mapConcurrently(
-      patients,
-      async (patient) => [patient, await this.#chart(patient).view(scope, options, ageMs)] as const,
+    const batched = { ...options, together: LINES_TOGETHER };
+    const viewOf = async (patient: string): Promise<readonly [string, ChartView]> => {
+      try {
+        return [patient, await this.#chart(patient).view(scope, batched, ageMs)];
+      } catch (error) {
+        if (patients.length === 1 || ledgerRefusalOf(error) === undefined) throw unreported(error);
+        // One patient whose audit line is refused must not close the records of the others.
+        return [patient, { ...indexed(showRecord(patient, [], Date.now())), height: 0, isComplete: false }];
+      }
+    };
+    // Each of these small views waits for a block, so many go side by side.
+    return new Map(await mapConcurrently(patients, viewOf, scope === 'person' ? LINES_TOGETHER : undefined));
+  }
+
+  async report(shown: readonly Shown[], action: 'open' | 'export', options: CallOptions): Promise<void> {
+    const { keys, records } = this.#client;
+    const batched = { ...options, together: LINES_TOGETHER };
+    const reportOne = async ([name, some]: [string, Shown[]]): Promise<void> => {
+      const ids = some.flatMap(({ kept }) => kept.versions.flatMap(({ recordId }) => recordId ?? []));
+      if (ids.length === 0 || name === toHex(keys.id)) return;
+      const patient = fromHex(name);
+      if (action === 'export') return await records.report(patient, ids.map(fromHex), action, batched);
+      await records.reopened(
+        ids.map((id) => ({ patient, recordId: fromHex(id) })),
+        batched,
+      );
+    };
+    await Promise.all([...Map.groupBy(shown, ({ patient }) => patient)].map(reportOne)).catch(
+      (error: unknown) => {
+        throw unreported(error);
+      },
     );
-    return new Map(views);
   }
 
   clientFor(): PhrClient {
@@ -154,21 +194,29 @@ export class PersonAccount implements Account {
     if (bytes !== undefined) this.#chart(patient).remember(recordId, bytes);
   }
 
-  /** Tells the ledger what was opened, behind the answer. What cannot be told now goes with the next. */
-  report(): void {
-    this.#reported = this.#reported
-      .then(() => this.#client.records.flushReports({ together: LINES_TOGETHER }))
-      .catch(this.#onFailure);
+  /** Audit lines that are still queued are sent after the next start. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    clearTimeout(this.#flushTimer);
+    await this.#flushing;
   }
 
-  /** Resolves when the ledger was told, or cannot be. */
-  async close(): Promise<void> {
-    if ((await this.#client.records.pendingReports()) > 0) this.report();
-    await this.#reported;
+  /** Sends the audit lines that were queued while the network could not commit, by this process or an earlier one. */
+  async #flushQueued(): Promise<void> {
+    const { signal } = this.#closed;
+    try {
+      await this.#client.records.flushReports({ signal, together: LINES_TOGETHER });
+    } catch (error) {
+      if (!signal.aborted) this.#onFailure(error);
+    }
+    if (signal.aborted) return;
+    this.#flushTimer = setTimeout(() => {
+      this.#flushing = this.#flushQueued();
+    }, FLUSH_EVERY_MS).unref();
   }
 
   #chart(patient: string): Chart {
-    const chart = this.#charts.get(patient) ?? new Chart(this.#client, fromHex(patient), () => this.report());
+    const chart = this.#charts.get(patient) ?? new Chart(this.#client, fromHex(patient));
     this.#charts.delete(patient);
     this.#charts.set(patient, chart);
     let opened = [...this.#charts.values()].reduce((sum, { size }) => sum + size, 0);
@@ -179,4 +227,12 @@ export class PersonAccount implements Account {
     }
     return chart;
   }
+}
+
+/** Reading submits nothing but audit lines, so a refusal by the ledger is about one of them. */
+function unreported(error: unknown): unknown {
+  const refusal = ledgerRefusalOf(error);
+  if (refusal === undefined) return error;
+  const diagnostics = `this record is not served, because the ledger refuses its audit line (${refusal})`;
+  return new FhirError(403, { code: 'forbidden', diagnostics });
 }

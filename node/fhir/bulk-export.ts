@@ -94,9 +94,13 @@ export class BulkExports {
     for (const [i, patient] of patients.entries()) {
       job.progress = `${i} of ${patients.length} patients`;
       const { all: record } = await this.#reading.recordOf(asker, patient);
-      for (const { resource, updatedMs } of record) {
+      const exported = record.filter(
+        ({ resource, updatedMs }) =>
+          updatedMs >= asked.sinceMs && asked.types?.includes(resource.resourceType) !== false,
+      );
+      await this.#account.report(exported, 'export', asker);
+      for (const { resource } of exported) {
         const { resourceType: type } = resource;
-        if (updatedMs < asked.sinceMs || asked.types?.includes(type) === false) continue;
         const lines = byType.get(type) ?? [];
         byType.set(type, lines);
         lines.push(partOf(resource, { summary: 'false', elements: elementsOf(type, asked.elements) }));

@@ -87,6 +87,7 @@ export class Changing {
     const resource = checkedResource(withLists(value), type, place);
     const existing =
       ifNoneExist === undefined ? undefined : await this.#one(request, type, ifNoneExist, place);
+    if (existing !== undefined && isReturned(request, type)) await this.#reading.report([existing], request);
     return {
       resource,
       place,
@@ -116,6 +117,7 @@ export class Changing {
       id === undefined
         ? await this.#one(request, type, query, place)
         : await this.#reading[isPatch ? 'find' : 'place'](type, id, request);
+    if (isPatch && replaces !== undefined) await this.#reading.report([replaces], request);
     const resource = given ?? checkedResource(patchedBy(change, replaces, place), type, place);
     if (replaces === undefined) request.access.require(type, 'c');
     if (id !== undefined && resource['id'] !== id)

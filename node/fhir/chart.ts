@@ -50,13 +50,11 @@ export class Chart {
   readonly #opened = new Map<string, readonly Resource[]>();
   readonly #known = new Map<ChartScope, Known>();
   #refreshed: Promise<unknown> = Promise.resolve();
-  readonly #onOpened: () => void;
   #checkedMs: number;
   /** Here, so far. */
   #writes = 0;
 
-  constructor(client: PhrClient, patient: Uint8Array, onOpened: () => void) {
-    this.#onOpened = onOpened;
+  constructor(client: PhrClient, patient: Uint8Array) {
     this.#client = client;
     this.#patient = patient;
     this.#checkedMs = Date.now();
@@ -88,8 +86,7 @@ export class Chart {
     const [startMs, writes] = [performance.now(), this.#writes];
     await this.#forgetErased(options);
     const wanted = { patient: this.#patient, categories: SCOPES[scope], keywords: '*' };
-    const quiet = { ...options, reports: 'later' } as const;
-    const { hits, height, complete } = await this.#client.records.search(wanted, quiet);
+    const { hits, height, complete } = await this.#client.records.search(wanted, options);
     const newest = hits.reduce((max, hit) => Math.max(max, hit.height), 0);
     const mark = `${hits.length}/${newest}/${complete}`;
     // What was looked for while something was written may be without it.
@@ -101,11 +98,9 @@ export class Chart {
     }
     const fresh = hits.filter(({ recordId }) => !this.#opened.has(toHex(recordId)));
     for (let i = 0; i < fresh.length; i += OPENED_TOGETHER) {
-      const part = await this.#client.records.openAll(fresh.slice(i, i + OPENED_TOGETHER), quiet);
+      const part = await this.#client.records.openAll(fresh.slice(i, i + OPENED_TOGETHER), options);
       for (const record of part) this.#opened.set(toHex(record.hit.recordId), resourcesOf(record));
     }
-    // The patient's list has its lines soon after; the answer need not wait for dozens of blocks.
-    if (fresh.length > 0) this.#onOpened();
     const kept = keptIn(hits, this.#opened);
     const all = showRecord(toHex(this.#patient), kept, Date.now());
     const view = { ...indexed(all), height, isComplete: complete };
@@ -185,10 +180,10 @@ function keptIn(hits: readonly Hit[], opened: ReadonlyMap<string, readonly Resou
     // A document that is no FHIR comes as its description and its bytes.
     return last.resources.map((_, part) => ({
       id: first.id,
-      versions: versions.flatMap(({ resources, timeMs, hit }) => {
+      versions: versions.flatMap(({ id: recordId, resources, timeMs, hit }) => {
         const resource = resources[part];
         if (resource === undefined) return [];
-        return [{ resource, timeMs, ...(resources.length === 1 ? { hit } : {}) }];
+        return [{ resource, timeMs, recordId, ...(resources.length === 1 ? { hit } : {}) }];
       }),
     }));
   });

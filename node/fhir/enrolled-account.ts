@@ -121,7 +121,11 @@ export class EnrolledAccount implements Account {
     if (written.size > REMEMBERED_MAX && oldest !== undefined) written.delete(oldest);
   }
 
-  /** Nothing was opened that the ledger would have to hear of. */
+  /** This account opens nothing: all that it shows, it wrote itself. */
+  report(): Promise<void> {
+    return Promise.resolve();
+  }
+
   close(): Promise<void> {
     return Promise.resolve();
   }

@@ -1,5 +1,7 @@
 import { fromHex, toHex } from '#crypto';
 import type { CallOptions } from '#node/client';
+import { objectsOf, textOf } from '#node/records';
+import type { Resource } from '#node/records';
 import type { Account } from './account.ts';
 import { bytesAnswer, wantsBytes } from './binary.ts';
 import { historyBundle, searchBundle } from './bundles.ts';
@@ -36,6 +38,11 @@ export class Reading {
 
   constructor(account: Account) {
     this.#account = account;
+  }
+
+  /** Writes the audit lines that are due before these resources go into an answer. @throws FhirError 403, ClientError */
+  async report(shown: readonly Shown[], options: CallOptions): Promise<void> {
+    await this.#account.report(shown, 'open', options);
   }
 
   /** By `Type/id`. @throws FhirError 404, 410 */
@@ -90,7 +97,9 @@ export class Reading {
     // Who was told of somebody may read who that is.
     if (!isHolder || !request.access.knowsUser) request.access.require(type, 'r');
     if (isHolder && type === 'Practitioner') return { status: 200, resource: holder };
-    const { resource } = await this.find(type, id, request);
+    const shown = await this.find(type, id, request);
+    await this.report([shown], request);
+    const { resource } = shown;
     if (wantsBytes(request, type)) return bytesAnswer(resource);
     return request.header('if-none-match') === etagOf(resource)
       ? { status: 304, headers: { etag: etagOf(resource) } }
@@ -101,6 +110,7 @@ export class Reading {
     request.access.require(type, 'r');
     const shown = await this.place(type, id, request);
     if (shown === undefined) throw notFound(`${type}/${id}`);
+    await this.report([shown], request);
     if (version !== undefined) {
       const one = /^\d{1,6}$/.test(version) ? showVersion(shown, Number(version)) : undefined;
       if (one === undefined) throw notFound(`${shown.key}/_history/${version}`);
@@ -120,7 +130,9 @@ export class Reading {
       .filter(({ resource }) => type === undefined || resource.resourceType === type)
       .flatMap(versionsOf)
       .filter(({ timeMs }) => timeMs >= sinceMs && timeMs <= (query.untilMs ?? Number.POSITIVE_INFINITY));
-    return { status: 200, resource: historyBundle(request, all, query) };
+    const resource = historyBundle(request, all, query);
+    await this.#reportEntries(resource, [...views.values()], request);
+    return { status: 200, resource };
   }
 
   /** All matches, for who chooses among them. */
@@ -150,6 +162,7 @@ export class Reading {
     const scope = isPerson && !isAboutOthers ? 'person' : 'all';
     const views = await this.#views(patients, scope, request);
     const found = searchIn(views, query, others);
+    await this.report([...found.matches, ...found.included], request);
     return { status: 200, resource: searchBundle(request, query, found, views.values(), Date.now()) };
   }
 
@@ -170,7 +183,20 @@ export class Reading {
     // A summary of a part would say of the rest that nothing is known.
     request.access.require('*', 'r');
     const view = await this.recordOf(request, patient);
-    return { status: 200, resource: summaryOf(request.base, patient, view, Date.now()) };
+    const resource = summaryOf(request.base, patient, view, Date.now());
+    await this.#reportEntries(resource, [view], request);
+    return { status: 200, resource };
+  }
+
+  /** Reports the resources of these views that a Bundle has as entries. */
+  async #reportEntries(bundle: Resource, views: readonly ChartView[], request: FhirRequest): Promise<void> {
+    const keys = objectsOf(bundle['entry']).map(
+      ({ fullUrl }) => textOf(fullUrl)?.slice(request.base.length + 1) ?? '',
+    );
+    await this.report(
+      views.flatMap(({ byKey }) => keys.flatMap((key) => byKey.get(key) ?? [])),
+      request,
+    );
   }
 
   /** All of a patient's record that the caller may read. @throws FhirError 404 */

@@ -30,6 +30,7 @@ export async function everything(
   const all = views.flatMap((view) => view.all).filter(isAsked);
   const paged = asked.has('_count') ? query : { ...query, count: all.length };
   const matches = all.slice(paged.offset, paged.offset + paged.count);
+  await reading.report(matches, request);
   const found = { matches, included: [], total: all.length, untilMs: query.untilMs ?? newestMs(all) };
   return { status: 200, resource: searchBundle(request, paged, found, views, Date.now()) };
 }
@@ -61,6 +62,7 @@ export async function lastN(reading: Reading, request: FhirRequest): Promise<Fhi
     counts.set(name, (counts.get(name) ?? 0) + 1);
     return (counts.get(name) ?? 0) <= Number(max);
   });
+  await reading.report(matches, request);
   const last = { matches, included: [], total: matches.length, untilMs: newestMs(matches) };
   return {
     status: 200,

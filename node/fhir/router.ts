@@ -54,7 +54,6 @@ export class Router {
     this.#transactions = new Transactions(this.#changing, (request) => this.#route(request));
   }
 
-  /** Resolves when the ledger knows what was opened, or cannot be told. */
   async close(): Promise<void> {
     this.#exports.stop();
     await this.#subscriptions.stop();

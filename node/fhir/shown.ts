@@ -9,6 +9,8 @@ export interface KeptVersion {
   readonly resource: Resource;
   /** When it was anchored. */
   readonly timeMs: number;
+  /** Hex id of the record that holds it; absent for what this server made up. */
+  readonly recordId?: string;
   /** What a newer version replaces; absent for what is no record of its own. */
   readonly hit?: Hit;
 }

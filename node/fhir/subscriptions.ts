@@ -178,9 +178,9 @@ export class Subscriptions {
     }
     const asker = { access: new Access(kept.scopes, kept.patient), signal: this.#stopped.signal };
     for (const patient of await account.patients(asker)) {
-      const view = await reading.recordOf(asker, patient);
+      const view = await reading.recordOf(asker, patient).catch(unlessRefused);
       // What may be missing now would be older than what was told by then.
-      if (!view.isComplete) continue;
+      if (view?.isComplete !== true) continue;
       const sinceMs = kept.told[patient] ?? kept.sinceMs;
       const fits =
         plan.filters.length === 0
@@ -193,6 +193,8 @@ export class Subscriptions {
         .toSorted((a, b) => a.updatedMs - b.updatedMs);
       for (const some of blocksOf(changed)) {
         if (this.#stopped.signal.aborted) return;
+        const isReported = await reading.report(some, asker).then(() => true, unlessRefused);
+        if (isReported !== true) break;
         kept.count += some.length;
         const isTaken = await this.#send(kept, plan, some);
         if (isTaken) kept.told[patient] = some.at(-1)?.updatedMs ?? sinceMs;
@@ -225,6 +227,12 @@ export class Subscriptions {
   #keep(): void {
     this.#init.store?.write([...this.#all.values()]);
   }
+}
+
+/** A patient whose record is not served just now must not hold up the notifications about others. */
+function unlessRefused(error: unknown): undefined {
+  if (error instanceof FhirError) return undefined;
+  throw error;
 }
 
 /** What came in one block has one time, so it is told together. */

@@ -93,7 +93,11 @@ describe('a network that stops while a form is filled', () => {
     await activate(reading.getByRole('tab', { name: say('record.timeline') }));
     await activate(reading.getByRole('link', { name: 'Spirometry' }));
     await reading.getByText('Spirometry').first().waitFor();
-    await reading.getByText(/^Pending: \d+ records? that you opened/).waitFor();
+    const notice = reading.getByText(/^Pending: \d+ access(es)? of yours/);
+    await notice.waitFor();
+    // The worker that opened the record ends here: only the browser's storage has the line now.
+    await reading.goto(new URL('/network', reading.url()).href);
+    await notice.waitFor();
     expect(await objections(reading)).toEqual([]);
     // A delegate's or an emergency's opening is not done on a word: it needs the line first, so it is refused.
     expect(await openedIds()).not.toContain(spirometry);

@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { readGrant, readPerson, readRecord, RULES, STATE } from '../schema/index.ts';
+import { readGrant, readKeyringEntries, readPerson, readRecord, RULES, STATE } from '../schema/index.ts';
 import type { AccessItem, Grant, RecordEntry } from '../schema/index.ts';
 import { requireNotErased } from './record.ts';
 import { allDistinct, refuse, require, requirePatient, requirePatientOrCustodian } from './rule.ts';
@@ -56,8 +56,17 @@ function livingGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
 
 /** A patient's or custodian's own word of what was opened, searched, exported or printed: they need no proxy. */
 const reportAccess: Rule<'access.report'> = (run, { body }) => {
-  requirePatient(run, body.patient);
-  requirePatientOrCustodian(run, body.patient);
+  const { state, sender, rules } = run;
+  const isLate = body.accessedAtMs !== undefined;
+  require(!isLate || rules >= RULES.lateReports, 'rules-not-in-force', { since: RULES.lateReports });
+  const patient = readPerson(state.get, body.patient);
+  // A suspended patient's care goes on, and so does her audit list.
+  const isSuspended = patient?.role === 'patient' && patient.status === 'suspended';
+  if (!isSuspended || rules < RULES.lateReports) requirePatient(run, body.patient);
+  // A line that waited for a quorum may arrive after the sender's right has ended. A plain report is still refused then,
+  // which is how a former custodian's client learns that it must open nothing more.
+  const hadKeys = isLate && readKeyringEntries(state.get, body.patient, sender.id).length > 0;
+  if (!hadKeys) requirePatientOrCustodian(run, body.patient);
   require(allDistinct(body.records), 'duplicate', { field: 'records' });
   for (const record of body.records) {
     // What its device has replaced since was opened all the same.

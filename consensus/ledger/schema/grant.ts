@@ -79,6 +79,10 @@ export const GRANT_KINDS = {
       records: listShape(idShape, 0, REPORT_RECORDS_MAX),
       action: oneOf(REPORT_ACTIONS),
     },
+    orWith: {
+      /** Makes it a late report: when the access happened, by the sender's clock. */
+      accessedAtMs: integerShape(1, TIME_MS_MAX),
+    },
   }),
 };
 export type GrantCreateBody = BodyOf<(typeof GRANT_KINDS)['grant.create']>;

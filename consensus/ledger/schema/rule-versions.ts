@@ -30,6 +30,8 @@ export const RULES = {
   readers: 4,
   /** A running grant is extended to later key generations by `grant.extend`. */
   runningGrants: 4,
+  /** `access.report` is taken for a suspended patient, and as a late report from whoever once held her keys. */
+  lateReports: 4,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);

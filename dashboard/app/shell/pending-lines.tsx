@@ -5,27 +5,36 @@ import { call } from '../worker/call.ts';
 import { t } from '../words/translate.ts';
 
 const LOOK_EVERY_MS = 2_000;
+const RETRY_MS = 30_000;
 
 /**
- * What a doctor opened while the network was stopped: her signed lines wait in this window, and are sent when the
- * institutions agree again. Said all the time, because closing the window loses them.
+ * Sends the audit lines that wait in this browser, including those of closed tabs and earlier visits, and shows a notice
+ * until the last one is committed. It keeps looking while the network works, because a single submission can fail too.
  */
 export function PendingLines() {
-  const isWorking = status.value?.condition === 'working';
-  const [waiting, setWaiting] = useState(0);
+  const isWorking = status.value?.condition !== 'stopped';
+  const [pending, setPending] = useState({ count: 0, hasFailed: false });
   useEffect(() => {
-    if (isWorking && waiting === 0) return;
-    const name = isWorking ? 'doctor.send-lines' : 'doctor.waiting-lines';
-    const look = (): void => void call(name, undefined).then(setWaiting, () => undefined);
-    look();
-    const timer = window.setInterval(look, LOOK_EVERY_MS);
-    return () => window.clearInterval(timer);
-  }, [isWorking, waiting === 0]);
+    let timer: number | undefined;
+    let isOver = false;
+    const look = async (): Promise<void> => {
+      const now = await call('record.pending-lines', { isSending: isWorking }).catch(() => undefined);
+      if (isOver) return;
+      if (now !== undefined)
+        setPending((last) => (last.count === now.count && last.hasFailed === now.hasFailed ? last : now));
+      timer = window.setTimeout(() => void look(), now?.hasFailed === false ? LOOK_EVERY_MS : RETRY_MS);
+    };
+    void look();
+    return () => {
+      isOver = true;
+      window.clearTimeout(timer);
+    };
+  }, [isWorking]);
   return (
     <div role="status">
-      {waiting === 0 ? null : (
-        <Notice tone="wait" title={t('doctor.pending.title', { count: waiting })}>
-          <p>{t('doctor.pending.text')}</p>
+      {pending.count === 0 ? null : (
+        <Notice tone="wait" title={t('shell.pending.title', { count: pending.count })}>
+          <p>{t(pending.hasFailed ? 'shell.pending.failed' : 'shell.pending.text')}</p>
         </Notice>
       )}
     </div>

@@ -81,7 +81,7 @@ export function Shell() {
           {role === undefined ? null : <Navigation role={role} isActive={isActive} />}
           <main id="content" tabIndex={-1}>
             {role !== undefined && isActive ? <RecoveryWarning key={person} person={now.person.id} /> : null}
-            {role === 'doctor' && isActive ? <PendingLines key={person} /> : null}
+            {(role === 'doctor' || role === 'patient') && isActive ? <PendingLines key={person} /> : null}
             <Away />
             {/* What a closed account had on its page goes with it; a lock alone leaves the work where it was. */}
             {isLocked && now.reason === 'closed' ? null : <RouterView key={personCount} />}

@@ -25,6 +25,14 @@ export const words = {
   'shell.role.administrator': 'Administrator',
   'shell.role.auditor': 'Auditor',
   'shell.network.stopped': 'Network stopped: nothing is lost. You can read your own data; changes wait.',
+  'shell.pending.title': {
+    one: 'Pending: {count} access of yours is not in the patient’s list yet',
+    other: 'Pending: {count} accesses of yours are not in the patients’ lists yet',
+  },
+  'shell.pending.text':
+    'They are saved in this browser and are sent when the network works again. If you leave before then, sign in here again later. Do not clear this browser’s data or close a private window.',
+  'shell.pending.failed':
+    'They could not be sent. They stay saved in this browser, which keeps trying. If this notice does not go away, tell your institution’s data protection officer.',
   'shell.network.syncing': 'Your institution’s computer is catching up. Nothing is lost.',
   'shell.away.title': 'Your institution is out of reach',
   'shell.away.offline': 'This device is offline',

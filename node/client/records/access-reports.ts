@@ -1,132 +1,147 @@
 import { equalBytes, toHex } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { ReportAction } from '#consensus/ledger';
-import { ClientError, ledgerRefusalOf } from '../wire/client-error.ts';
+import { isLedgerRefusal } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
+import { isPassing } from '../wire/patience.ts';
 import { SEARCH_WINDOW_MS } from '../search/search.ts';
 import type { Hit } from '../search/search.ts';
+import { ReportQueue } from './report-queue.ts';
+import { ReportSender } from './report-sender.ts';
+import type { AccessReport } from './report-sender.ts';
 
-export interface AccessReport {
-  readonly patient: Uint8Array;
-  readonly records: readonly Uint8Array[];
-  readonly action: ReportAction;
-}
-
-/** `isLater`: somebody sends it by `flush`. */
-type PendingReport = AccessReport & { readonly isLater: boolean };
+/** As much of a hit as an audit line names. */
+export type ReportedRecord = Pick<Hit, 'patient' | 'recordId'>;
 
 /**
- * Lines that are sent side by side, for one block to take: of the few requests that a browser has under way at a time they
- * leave some to the page.
- */
-const TOGETHER = 4;
-
-/** What only delays a report. */
-const NOT_NOW: ReadonlySet<string> = new Set(['unreachable', 'timed-out', 'refused']);
-
-/**
- * The lines that a reader's client owes to the lists of others: who looked at what. They go a few at a time, so who waits for
- * the line of one patient does not wait for those of a whole list.
+ * The audit lines for reading somebody else's record with one's own keys. A caller releases nothing before the method has
+ * resolved: then the line is committed or, while the network cannot commit, in the durable `ReportQueue`.
  */
 export class AccessReports {
+  readonly queue: ReportQueue;
   readonly #connection: Connection;
-  #pending: PendingReport[] = [];
-  #sending: Promise<unknown> = Promise.resolve();
-  /** When searches for a patient (hex id) were noted last. */
-  readonly #searched = new Map<string, number>();
+  readonly #sender: ReportSender;
+  /** When a search (by patient) or an opening (by record) was last reported; hex ids, oldest first. */
+  readonly #reportedMs = new Map<string, number>();
+  /** Search lines that are under way, by patient. */
+  readonly #searching = new Map<string, Promise<void>>();
 
   constructor(connection: Connection) {
     this.#connection = connection;
+    this.#sender = new ReportSender(connection);
+    this.queue = new ReportQueue(connection, this.#sender);
   }
 
-  /** In number of records. */
-  get pending(): number {
-    return this.#pending.reduce((sum, { records }) => sum + records.length, 0);
+  /** @throws ClientError */
+  async opened(records: readonly ReportedRecord[], options: CallOptions): Promise<void> {
+    const foreign = records.filter(({ patient }) => !this.#isOwn(patient));
+    const nowMs = this.#connection.clock.now();
+    await this.#secure(reportsOf(foreign, 'open'), options);
+    this.#remember(
+      foreign.map(({ recordId }) => toHex(recordId)),
+      nowMs,
+    );
   }
 
-  note(report: AccessReport, isLater = false): void {
-    this.#pending.push({ ...report, records: report.records.slice(0, REPORT_RECORDS_MAX), isLater });
+  /** Reports those of the records that this client has not reported within the last hour. @throws ClientError */
+  async reopened(records: readonly ReportedRecord[], options: CallOptions): Promise<void> {
+    const due = records.filter(({ recordId }) => !this.#isRecent(toHex(recordId)));
+    await this.opened(due, options);
   }
 
-  /**
-   * A custodian's search leaves one line in an hour, without keyword or number, as a delegate's does. It is this client's
-   * word: a node can not tell a search from another read. False when that line is there.
-   */
-  noteSearch(patient: Uint8Array, isLater: boolean): boolean {
-    const { clock } = this.#connection;
+  /** One line an hour, without a keyword or a count, as for a delegate's searches. @throws ClientError */
+  async searched(patient: Uint8Array, options: CallOptions): Promise<void> {
     const name = toHex(patient);
-    const sinceMs = this.#searched.get(name);
-    if (sinceMs !== undefined && clock.now() - sinceMs < SEARCH_WINDOW_MS) return false;
-    this.#searched.set(name, clock.now());
-    this.note({ patient, records: [], action: 'search' }, isLater);
-    return true;
+    // If another search fails to write the line, for example because it was aborted, this one tries for itself.
+    while (this.#searching.has(name)) await this.#searching.get(name)?.catch(() => undefined);
+    if (this.#isOwn(patient) || this.#isRecent(name)) return;
+    const reporting = this.#reportSearch(patient, options).finally(() => this.#searching.delete(name));
+    this.#searching.set(name, reporting);
+    await reporting;
   }
 
-  noteOpened(hits: readonly Hit[], isLater: boolean): void {
-    for (const group of Map.groupBy(hits, ({ patient }) => toHex(patient)).values()) {
-      for (let i = 0; i < group.length; i += REPORT_RECORDS_MAX) {
-        const part = group.slice(i, i + REPORT_RECORDS_MAX);
-        const records = part.map(({ recordId }) => recordId);
-        for (const { patient } of part.slice(0, 1)) this.note({ patient, records, action: 'open' }, isLater);
-      }
-    }
-  }
-
-  /**
-   * Sends what is pending of a patient, and what could not be sent before.
-   * @throws ClientError when the ledger refuses a line. A network that is stopped is told with the next report.
-   */
-  async tell(patients: readonly Uint8Array[], options: CallOptions): Promise<void> {
-    const isOfThese = ({ patient }: AccessReport): boolean =>
-      patients.some((one) => equalBytes(one, patient));
+  async #reportSearch(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const report = { patient, records: [], action: 'search' } as const;
+    const accessedAtMs = this.#connection.clock.now();
     try {
-      await this.#send(options, (report) => !report.isLater || isOfThese(report));
+      await this.#secure([report], options);
     } catch (error) {
-      // A former custodian is told so here and sees nothing.
-      const isStopped = error instanceof ClientError && NOT_NOW.has(error.code);
-      if (!isStopped || ledgerRefusalOf(error) !== undefined) throw error;
+      // A former custodian can still match the tags of her old keys. She opens nothing, and the patient sees the search.
+      if (!isLedgerRefusal(error, 'not-permitted') || !(await this.queue.takesLateReports(options)))
+        throw error;
+      await this.#sender.commit({ ...report, accessedAtMs }, options);
+    }
+    this.#remember([toHex(patient)], accessedAtMs);
+  }
+
+  /** A print cannot be held back, so its line is queued before anything is asked of the network. @throws ClientError */
+  async printed(patient: Uint8Array, records: readonly Uint8Array[], options: CallOptions): Promise<void> {
+    if (this.#isOwn(patient)) return;
+    const reports = reportsAbout(patient, records, 'print');
+    if (!(await this.queue.add(reports))) return await this.commit(reports, options);
+    try {
+      await this.queue.flush(options);
+    } catch (error) {
+      if (!isPassing(error)) throw error;
     }
   }
 
-  /**
-   * Sends all that is pending, so many lines at a time.
-   * @throws ClientError when the network does not take it; it stays pending.
-   */
-  async flush(options: CallOptions, together = TOGETHER): Promise<void> {
-    await this.#send(options, () => true, together);
+  /** Commits the lines, without falling back on the queue. @throws ClientError */
+  async commit(reports: readonly AccessReport[], options: CallOptions): Promise<void> {
+    await Promise.all(reports.map((report) => this.#sender.commit(report, options)));
   }
 
-  async #send(
-    options: CallOptions,
-    isMeant: (report: PendingReport) => boolean,
-    together = TOGETHER,
-  ): Promise<void> {
-    while (await this.#inTurn(() => this.#sendNext(options, isMeant, together)));
+  async #secure(reports: readonly AccessReport[], options: CallOptions): Promise<void> {
+    const failures = await this.#sender.commitEach(reports, options);
+    const [first] = failures;
+    if (first === undefined) return;
+    const lasting = failures.find(({ error }) => !isPassing(error));
+    if (lasting !== undefined) throw lasting.error;
+    const unsent = failures.map(({ report }) => report);
+    const isQueued = (await this.queue.mayDefer(unsent, options)) && (await this.queue.add(unsent));
+    if (!isQueued) throw first.error;
   }
 
-  /** Two at once would send the first twice and drop one unsent. */
-  #inTurn<T>(run: () => Promise<T>): Promise<T> {
-    const mine = this.#sending.then(run);
-    this.#sending = mine.catch(() => undefined);
-    return mine;
+  #isOwn(patient: Uint8Array): boolean {
+    return equalBytes(patient, this.#connection.keys.id);
   }
 
-  async #sendNext(
-    options: CallOptions,
-    isMeant: (report: PendingReport) => boolean,
-    together: number,
-  ): Promise<boolean> {
-    const next = this.#pending.filter(isMeant).slice(0, together);
-    if (next.length === 0) return false;
-    const bodies = next.map(({ patient, action, records }) => ({ patient, action, records: [...records] }));
-    const sent = await this.#connection.submission.submitAll('access.report', bodies, options);
-    // What the ledger will never take must not stand in the way of what it will.
-    const isOver = (one?: PromiseSettledResult<unknown>): boolean =>
-      one?.status === 'fulfilled' || ledgerRefusalOf(one?.reason) !== undefined;
-    const done = new Set(next.filter((_, i) => isOver(sent[i])));
-    this.#pending = this.#pending.filter((one) => !done.has(one));
-    for (const one of sent) if (one.status === 'rejected') throw one.reason;
-    return true;
+  #isRecent(name: string): boolean {
+    const ageMs = this.#connection.clock.now() - (this.#reportedMs.get(name) ?? Number.NEGATIVE_INFINITY);
+    return ageMs >= 0 && ageMs < SEARCH_WINDOW_MS;
   }
+
+  #remember(names: readonly string[], atMs: number): void {
+    for (const name of this.#reportedMs.keys()) {
+      if (this.#isRecent(name)) break;
+      this.#reportedMs.delete(name);
+    }
+    for (const name of names) {
+      this.#reportedMs.delete(name);
+      this.#reportedMs.set(name, atMs);
+    }
+  }
+}
+
+/** As many lines as it takes to name each record once; one line for no record. */
+export function reportsAbout(
+  patient: Uint8Array,
+  ids: readonly Uint8Array[],
+  action: ReportAction,
+): AccessReport[] {
+  const distinct = [...new Map(ids.map((id) => [toHex(id), id])).values()];
+  const count = Math.max(1, Math.ceil(distinct.length / REPORT_RECORDS_MAX));
+  return Array.from({ length: count }, (_, i) => ({
+    patient,
+    records: distinct.slice(i * REPORT_RECORDS_MAX, (i + 1) * REPORT_RECORDS_MAX),
+    action,
+  }));
+}
+
+function reportsOf(records: readonly ReportedRecord[], action: ReportAction): AccessReport[] {
+  return [...Map.groupBy(records, ({ patient }) => toHex(patient)).values()].flatMap((group) => {
+    const ids = group.map(({ recordId }) => recordId);
+    return group[0] === undefined ? [] : reportsAbout(group[0].patient, ids, action);
+  });
 }

@@ -3,15 +3,16 @@ import { unanchored, uploadedOnce } from './anchored-content.ts';
 import type { UnanchoredInit } from './anchored-content.ts';
 import type { OpeningKey } from '#crypto';
 import type { RecordEntry, ReportAction } from '#consensus/ledger';
-import { readRecord, stateKeys } from '#consensus/ledger';
-import { ClientError, ledgerRefusalOf } from '../wire/client-error.ts';
+import { readRecord, REPORT_RECORDS_MAX, stateKeys } from '#consensus/ledger';
+import { ClientError } from '../wire/client-error.ts';
 import { mapConcurrently } from '../wire/concurrency.ts';
 import type { Connection } from '../wire/connection.ts';
 import { checkAborted } from '../wire/deadline.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { keyringKeys } from '../keyring/keyring-loader.ts';
-import { AccessReports } from './access-reports.ts';
+import { AccessReports, reportsAbout } from './access-reports.ts';
+import type { ReportedRecord } from './access-reports.ts';
 import { findNamed } from './named-record.ts';
 import type { NamedRecord, RecordName } from './named-record.ts';
 import { openContent, unlessErased, verifiedHeaders } from './opening.ts';
@@ -108,7 +109,7 @@ export class Records {
     if (equalBytes(patient, this.#connection.keys.id))
       this.#keyrings.ensureSeeds(patient, [...new Set(records.map(({ category }) => category))]);
     const { opened, ...left } = await unanchored(this.#connection, this.#keyrings, init, options);
-    await this.#reportOpened(opened, options);
+    await this.#reports.opened(opened, options);
     return left;
   }
 
@@ -147,7 +148,7 @@ export class Records {
     const where =
       months === undefined ? { seeds, held: held(all) } : { compartments: placesIn(seeds, months) };
     const found = await search(this.#connection, { ...wanted, ...where }, options);
-    await this.#reportSearch(patient, options);
+    if (options.reports !== 'openings') await this.#reports.searched(patient, options);
     return found;
   }
 
@@ -178,18 +179,6 @@ export class Records {
     if (equalBytes(patient, this.#connection.keys.id)) this.#keyrings.ensureSeeds(patient, [category]);
     const seeds = seedsOf(keyring, [category], this.#keyrings.kitSerial(patient));
     return await findNamed(this.#connection, seeds, name, options);
-  }
-
-  async #reportSearch(patient: Uint8Array, options: CallOptions): Promise<void> {
-    if (equalBytes(patient, this.#connection.keys.id) || options.reports === 'openings') return;
-    const isLater = options.reports === 'later';
-    if (!this.#reports.noteSearch(patient, isLater) || isLater) return;
-    try {
-      await this.#reports.tell([patient], options);
-    } catch (error) {
-      // Who is not in charge any more finds only what she has the keys of; the ledger takes no word of hers.
-      if (ledgerRefusalOf(error) === undefined) throw error;
-    }
   }
 
   /**
@@ -247,9 +236,9 @@ export class Records {
   }
 
   /**
-   * Opens hits with the seeds held; those that were erased are left out. When somebody else than the patient reads, the openings are reported to the
-   * ledger afterwards; a report that cannot be committed now is kept and sent with the next one.
-   * @throws ClientError `no-access`, `proof-invalid`, `record-invalid`.
+   * Opens hits with the seeds held; those that were erased are left out. Somebody else's records are returned only once
+   * their audit line is committed, or queued in `ConnectionInit.reportStore`.
+   * @throws ClientError `no-access`, `proof-invalid`, `record-invalid`, and whatever keeps the line from being written
    */
   async openAll(hits: readonly Hit[], options: CallOptions = {}): Promise<OpenedRecord[]> {
     const { anchored, open } = await this.#anchored(hits, options);
@@ -260,7 +249,7 @@ export class Records {
       options.onProgress?.({ what: 'opened', done, total: anchored.length });
       return record;
     });
-    await this.#reportOpened(
+    await this.#reports.opened(
       anchored.map(({ hit }) => hit),
       options,
     );
@@ -269,21 +258,30 @@ export class Records {
 
   /**
    * As `openAll`, one after the other, for records too large to be held together: the next is fetched when it is asked
-   * for. What was opened is reported at the end, also when the caller does not go through to it.
+   * for. Each audit line names the next 64 records before the first of them is opened, even if the caller stops early.
    */
   async *openEach(hits: readonly Hit[], options: CallOptions = {}): AsyncGenerator<OpenedRecord> {
     const { anchored, open } = await this.#anchored(hits, options);
-    const done: Hit[] = [];
-    try {
-      for (const one of anchored) {
+    for (let at = 0; at < anchored.length; at += REPORT_RECORDS_MAX) {
+      const part = anchored.slice(at, at + REPORT_RECORDS_MAX);
+      await this.#reports.opened(
+        part.map(({ hit }) => hit),
+        options,
+      );
+      for (const one of part) {
         const record = await open(one);
-        if (record === undefined) continue;
-        done.push(one.hit);
-        yield record;
+        if (record !== undefined) yield record;
       }
-    } finally {
-      await this.#reportOpened(done, options);
     }
+  }
+
+  /**
+   * For a program that keeps opened records in memory: await this before showing or handing out any of them again. Records
+   * whose last audit line is over an hour old get a new one.
+   * @throws ClientError as `openAll` does
+   */
+  async reopened(records: readonly ReportedRecord[], options: CallOptions = {}): Promise<void> {
+    await this.#reports.reopened(records, options);
   }
 
   /** The proven headers of hits, and what opens one of them. */
@@ -308,9 +306,9 @@ export class Records {
     return { kind: 'owner', compartment };
   }
 
-  /** Reports that were not committed yet, in number of records. */
+  /** Audit lines that wait in `ConnectionInit.reportStore`, in number of records; a search counts as one. */
   async pendingReports(): Promise<number> {
-    return await Promise.resolve(this.#reports.pending);
+    return await this.#reports.queue.size();
   }
 
   /**
@@ -322,49 +320,33 @@ export class Records {
     return (await this.#connection.api.json(request, watchedSchema, options)).watched;
   }
 
-  /** Says on the ledger what was done with a patient's records; at most 64 of them. */
+  /** Commits audit lines that say what is done with a patient's records, one for every 64. They are never queued. */
   async report(
     patient: Uint8Array,
     records: readonly Uint8Array[],
     action: ReportAction,
     options: CallOptions = {},
   ): Promise<void> {
-    await this.#connection.submission.submit(
-      'access.report',
-      { patient, records: [...records], action },
-      options,
-    );
+    await this.#reports.commit(reportsAbout(patient, records, action), options);
   }
 
   /**
-   * Sends what is pending. `together`: so many lines at a time, for who has more requests than a browser.
-   * @throws ClientError when the network does not take it; it stays pending.
+   * Sends the audit lines that wait in `ConnectionInit.reportStore`, including those of earlier runs.
+   * @throws ClientError when a line is not committed; it stays in the store
    */
-  async flushReports(options: CallOptions & { readonly together?: number } = {}): Promise<void> {
-    await this.#reports.flush(options, options.together);
-  }
-
-  async #reportOpened(hits: readonly Hit[], options: CallOptions): Promise<void> {
-    const foreign = hits.filter(({ patient }) => !equalBytes(patient, this.#connection.keys.id));
-    if (foreign.length === 0) return;
-    const isLater = (options.reports ?? 'now') !== 'now';
-    this.#reports.noteOpened(foreign, isLater);
-    if (isLater) return;
-    const patients = foreign.map(({ patient }) => patient);
-    await this.#reports.tell(patients, options);
+  async flushReports(options: CallOptions = {}): Promise<void> {
+    await this.#reports.queue.flush(options);
   }
 
   /**
    * Says that something of a patient's record went to a printer: these records, or pages that show several when none
-   * is named. Nothing for one's own record. A network that is stopped is told with the next report.
+   * is named. Nothing for one's own record. With a `reportStore` the line is stored first, and waits there if need be.
    */
   async printed(
     patient: Uint8Array,
     records: readonly Uint8Array[],
     options: CallOptions = {},
   ): Promise<void> {
-    if (equalBytes(patient, this.#connection.keys.id)) return;
-    this.#reports.note({ patient, records, action: 'print' });
-    await this.#reports.tell([patient], options);
+    await this.#reports.printed(patient, records, options);
   }
 }

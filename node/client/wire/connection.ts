@@ -12,6 +12,7 @@ import { Session } from './session.ts';
 import { Submission } from './submission.ts';
 import { emptyVault } from '../account/vault.ts';
 import type { KeptKeyrings } from '../keyring/keyring-box.ts';
+import type { ReportStore } from '../records/report-queue.ts';
 import type { Vault } from '../account/vault.ts';
 
 export interface ConnectionInit {
@@ -37,6 +38,11 @@ export interface ConnectionInit {
   readonly matching?: 'device' | 'questions';
   /** Asked for with the first keyring of somebody else. */
   readonly keptKeyrings?: () => Promise<KeptKeyrings>;
+  /**
+   * Lets a doctor or guardian read while the network cannot commit: audit lines wait here, and the program must call
+   * `Records.flushReports` at its start and from time to time. Without it, nothing opens before its line is committed.
+   */
+  readonly reportStore?: ReportStore | undefined;
 }
 
 /** One person's (or device's) verified way to the network through one node. The nouns of the client share it. */
@@ -52,6 +58,7 @@ export class Connection {
   readonly clock: { now(): number };
   readonly matching: 'device' | 'questions';
   readonly keptKeyrings: ConnectionInit['keptKeyrings'];
+  readonly reportStore: ReportStore | undefined;
   readonly api: NodeApi;
   readonly state: ProvenState;
   readonly evidence: EvidenceShelf;
@@ -73,6 +80,7 @@ export class Connection {
     this.clock = init.clock ?? { now: () => Date.now() };
     this.matching = init.matching ?? 'device';
     this.keptKeyrings = init.keptKeyrings;
+    this.reportStore = init.reportStore;
     this.#keys = init.keys;
     // Wrapped, because a browser's fetch refuses to be called as a method of something else.
     const given = init.fetch;

@@ -23,11 +23,13 @@ export interface CallOptions {
    */
   readonly patienceMs?: number;
   /**
-   * Whether a search or an opening waits until the ledger has its line for the patient's list: `later` is for who looks
-   * through many patients. The line goes with the next report, or by `Records.flushReports`. `openings`: as `later`, and
-   * without a line for a search, for a list that says of each patient what is new and opens none of it. Default: `now`.
+   * A search or an opening of somebody else's record always waits for its audit line. `later` is for looking through many
+   * patients: lines of other calls go first. `openings`: as `later`, and without a line for a search, for a list that counts
+   * what is new of each patient and opens none of it. Default: `now`.
    */
   readonly reports?: 'now' | 'later' | 'openings';
+  /** Number of audit lines that are sent side by side. The default of 4 suits a browser. */
+  readonly together?: number;
   /**
    * What a work over many patients has read of the state: it is read once, and counts as it was then. Begin with `new Map()`.
    * For looking alone: who writes reads anew.

@@ -2,36 +2,54 @@ import { describe, expect, it } from 'vitest';
 import { STATE } from '#consensus/ledger';
 import type { Connection } from '../../../node/client/wire/connection.ts';
 import { ClientError } from '../../../node/client/wire/client-error.ts';
-import { AccessReports } from '../../../node/client/records/access-reports.ts';
+import type { CallOptions } from '../../../node/client/wire/deadline.ts';
+import { ReportSender } from '../../../node/client/records/report-sender.ts';
 import { submitSideBySide } from '../../../node/client/wire/side-by-side.ts';
 
-describe('lines for the lists of patients', () => {
-  it('of one record do not wait for those of a whole list', async () => {
-    const sent: number[][] = [];
-    const submitAll = (_kind: string, bodies: { patient: Uint8Array }[]): Promise<unknown> => {
-      sent.push(bodies.map(({ patient }) => patient[0] ?? 0));
-      return Promise.resolve(bodies.map(() => ({ status: 'fulfilled' })));
+describe('audit lines of concurrent callers', () => {
+  /** A sender whose batches are committed one by one, by `commitNext`. */
+  const senderOf = () => {
+    const batches: { patients: number[]; signal: AbortSignal | undefined }[] = [];
+    const blocks: (() => void)[] = [];
+    const submitAll = async (_: string, bodies: { patient: Uint8Array }[], { signal }: CallOptions) => {
+      batches.push({ patients: bodies.map(({ patient }) => patient[0] ?? 0), signal });
+      await new Promise<void>((resolve) => blocks.push(resolve));
+      return bodies.map(() => ({ status: 'fulfilled' }));
     };
-    const reports = new AccessReports({ submission: { submitAll } } as unknown as Connection);
-    const note = (patient: number, isLater: boolean): void =>
-      reports.note(
-        { patient: Uint8Array.of(patient), records: [new Uint8Array(32)], action: 'open' },
-        isLater,
-      );
-    for (const patient of [1, 2, 3, 4, 5, 6]) note(patient, true);
-    const all = reports.flush({}, 2);
-    note(9, false);
-    await reports.tell([Uint8Array.of(9)], {});
-    // The list's own turn was before hers.
-    expect(sent.slice(0, 2)).toEqual([[1, 2], [9]]);
-    await all;
-    expect([sent.slice(2), reports.pending]).toEqual([
-      [
-        [3, 4],
-        [5, 6],
-      ],
-      0,
-    ]);
+    const sender = new ReportSender({ submission: { submitAll } } as unknown as Connection);
+    const commit = (patient: number, options: CallOptions): Promise<void> =>
+      sender.commit({ patient: Uint8Array.of(patient), records: [], action: 'open' }, options);
+    const sent = async (count: number): Promise<void> => {
+      await expect.poll(() => batches.length, { interval: 1 }).toBe(count);
+    };
+    return { batches, commit, sent, commitNext: () => blocks.shift()?.() };
+  };
+
+  it('share blocks, and the line of one record does not wait for those of a whole list', async () => {
+    const { batches, commit, sent, commitNext } = senderOf();
+    const list = [1, 2, 3, 4].map((patient) => commit(patient, { reports: 'openings', together: 2 }));
+    await sent(1);
+    const one = commit(9, {});
+    for (const count of [2, 3]) {
+      commitNext();
+      await sent(count);
+    }
+    await one;
+    commitNext();
+    await Promise.all(list);
+    expect(batches.map(({ patients }) => patients)).toEqual([[1, 2], [9], [3, 4]]);
+  });
+
+  it('are not given up because one of the callers is', async () => {
+    const { batches, commit, sent, commitNext } = senderOf();
+    const [leaving, staying] = [new AbortController(), new AbortController()];
+    const [left, stayed] = [commit(1, { signal: leaving.signal }), commit(2, { signal: staying.signal })];
+    await sent(1);
+    leaving.abort();
+    await expect(left).rejects.toMatchObject({ code: 'aborted' });
+    expect(batches[0]?.signal?.aborted).toBe(false);
+    commitNext();
+    await stayed;
   });
 });
 

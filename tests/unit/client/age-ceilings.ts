@@ -141,7 +141,7 @@ export const WRITES: readonly Page[] = [
   ['then', 'patient.emergency-out', NONE, 10, 70],
   ['dora', 'doctor.add-note', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 130],
   ['then', 'doctor.delegate', { ...HERS, ...SHARE }, 70, 5_800],
-  ['then', 'doctor.printed', { ...HERS, records: [] }, 10, 70],
+  ['then', 'record.printed', { ...HERS, records: [] }, 10, 70],
   ['alice', 'doctor.request-access', { ...HERS, to: '$dora', message: 'For a second opinion' }, 20, 70],
   ['administrator 0 0', 'administrator.assign', { ...HERS, doctor: '$bob' }, 10, 70],
   ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 70],
@@ -170,7 +170,7 @@ export const FULL_COMMANDS: readonly Command[] = [
 /** Without a ceiling, by the reason. A call or command that is in no list of this file fails the test. */
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* administrator.backups
-    administrator.settings auditor.refusals doctor.waiting-lines doctor.shared-opened contact.advice patient.last-import`,
+    administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
@@ -179,7 +179,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
     patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review
     patient.emergency-end patient.invite patient.enrol patient.revoke-device doctor.seal-again doctor.refuse-request
-    doctor.send-lines doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
+    doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
     administrator.move administrator.receive administrator.end-sessions auditor.review`,
   'reads no ledger': 'setup keys init genesis config explain doctor dashboard',

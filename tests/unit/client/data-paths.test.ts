@@ -236,16 +236,15 @@ describe('every way out of a node', () => {
     expect(linesOf(patient)).toHaveLength(before + 4);
   });
 
-  it('shuts with the end of an assignment: a former doctor’s search is her own affair, and no line', async () => {
+  it('shuts with the end of an assignment: a former doctor opens nothing, and the patient sees her search', async () => {
     const { network, maria, alice } = clinic;
     const patient = maria.keys.id;
     await maria.care.endAssignment(patient, alice.keys.id);
     network.timeMs += 4_000_000;
     const late = network.client(network.person('alice'), { vault: alice.vault });
     const before = linesOf(patient).length;
-    expect(['nothing thrown', 'no-access', 'not-found']).toContain(
-      await failure(late.records.search({ ...everything(patient), keywords: '*' })),
-    );
-    expect(linesOf(patient)).toHaveLength(before);
+    const { hits } = await late.records.search({ ...everything(patient), keywords: '*' });
+    expect(await failure(late.records.openAll(hits))).toBe('not-permitted');
+    expect(linesOf(patient).slice(before)).toMatchObject([{ action: 'search', actor: alice.keys.id }]);
   });
 });

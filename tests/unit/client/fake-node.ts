@@ -156,6 +156,7 @@ export class FakeNetwork {
       ...(options.vault ? { vault: options.vault } : {}),
       ...(options.members === undefined ? {} : { members: options.members }),
       ...(options.matching === undefined ? {} : { matching: options.matching }),
+      reportStore: options.reportStore,
       clock: { now: options.now ?? (() => Math.max(this.timeMs, START_MS)) },
     });
   }

@@ -12,7 +12,7 @@ import { storedHashOf } from '#consensus/ledger';
 import type { LedgerState, Receipt, SetChange, StoredRecord } from '#consensus/ledger';
 import type { FakeNetwork } from './fake-node.ts';
 import { rosterKeys } from '#node/client';
-import type { NodeStatus, Vault } from '#node/client';
+import type { NodeStatus, ReportStore, Vault } from '#node/client';
 import { institutionsIn } from '#node/services';
 import type { DirectoryAnswer } from '#node/services';
 
@@ -68,6 +68,7 @@ export interface FakeClientOptions {
   members?: string;
   now?: () => number;
   matching?: 'device' | 'questions';
+  reportStore?: ReportStore;
 }
 
 export interface StateAnswer {

@@ -43,58 +43,12 @@ describe('a patient, her doctor and what they do', () => {
     expect(await alice.records.pendingReports()).toBe(0);
   });
 
-  it('goes on reading while the network is stopped, and reports it as soon as it can', async () => {
-    const { network, maria, alice } = clinic;
-    const { hits } = await alice.records.search({ ...everything(maria.keys.id), keywords: '*', limit: 2 });
-    network.tampering = { isStopped: true };
-    expect(await alice.records.openAll(hits)).toHaveLength(2);
-    expect(await alice.records.pendingReports()).toBe(2);
-    expect(await failure(alice.records.flushReports())).toBe('no-quorum');
-    network.tampering = {};
-    await alice.records.flushReports();
-    expect(await alice.records.pendingReports()).toBe(0);
-    const { lines } = await maria.audit.whoHasSeen(maria.keys.id);
-    expect(lines.at(-1)).toMatchObject({ kind: 'access.report', action: 'open' });
-    expect(lines.at(-1)?.records).toHaveLength(2);
-  });
-
   it('finds nothing where the patient has written nothing yet, and does not call it forbidden', async () => {
     const { network, maria } = clinic;
     const tom = await admit(network, 'tom', 'patient');
     const wanted = { patient: tom.keys.id, categories: ['immunization'], keywords: '*' };
     expect(await tom.records.search(wanted)).toMatchObject({ hits: [], complete: true });
     expect(await failure(maria.records.search(wanted))).toBe('no-access');
-  });
-
-  it('keeps the lines of a look at many patients for afterwards, and loses none', async () => {
-    const { network, maria, alice } = clinic;
-    const lineCount = async (): Promise<number> => (await maria.audit.whoHasSeen(maria.keys.id)).lines.length;
-    const before = await lineCount();
-    const { records } = network.client(alice.keys);
-    const search = { ...everything(maria.keys.id), keywords: '*', limit: 2 };
-    const { hits } = await records.search(search, { reports: 'later' });
-    await records.openAll(hits, { reports: 'later' });
-    expect(await lineCount()).toBe(before);
-    await records.flushReports();
-    expect(await lineCount()).toBe(before + 2);
-  });
-
-  it('reports each opening once, however often it is told to at a time', async () => {
-    const { network, maria, alice } = clinic;
-    const { hits } = await alice.records.search({ ...everything(maria.keys.id), keywords: '*', limit: 5 });
-    const opened = async (): Promise<string[]> => {
-      const { lines } = await maria.audit.whoHasSeen(maria.keys.id);
-      const reports = lines.filter((line) => line.kind === 'access.report' && line.action === 'open');
-      return reports.flatMap(({ records }) => records.map(toHex));
-    };
-    const before = await opened();
-    network.tampering = { isStopped: true };
-    for (const hit of hits) await alice.records.openAll([hit]);
-    expect(await alice.records.pendingReports()).toBe(hits.length);
-    network.tampering = {};
-    await Promise.all([1, 2, 3].map(() => alice.records.flushReports()));
-    expect(await alice.records.pendingReports()).toBe(0);
-    expect((await opened()).slice(before.length)).toEqual(hits.map(({ recordId }) => toHex(recordId)));
   });
 
   it('takes what the doctor writes into her own lane, and shows it to the patient', async () => {
@@ -338,7 +292,7 @@ describe('a patient, her doctor and what they do', () => {
     const { network, maria, alice, bob } = clinic;
     const patient = maria.keys.id;
     const { lines, height } = await maria.audit.whoHasSeen(patient);
-    const seen = lines.filter(({ kind }) => kind === 'access.request' || kind === 'access.report');
+    const seen = lines.filter(({ kind, action }) => kind === 'access.request' || action === 'open');
     expect(new Set(seen.map(({ actor }) => toHex(actor)))).toEqual(
       new Set([toHex(alice.keys.id), toHex(bob.keys.id)]),
     );

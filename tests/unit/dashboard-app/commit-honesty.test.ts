@@ -103,8 +103,8 @@ const FORMS: Record<Written, [file: string, says: Says]> &
  * Not a form: lines that the ledger gets because something was read, upkeep, and what is said to the worker alone.
  */
 const NO_FORMS: CallName[] = [
-  'doctor.printed',
-  'doctor.send-lines',
+  'record.printed',
+  'record.pending-lines',
   'patient.pause-upload',
   'patient.renew-summary',
   'contact.mark-read',

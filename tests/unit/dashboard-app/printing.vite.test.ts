@@ -1,12 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { doctorRoutes } from '../../../dashboard/app/pages/doctor/routes.ts';
+import { patientRoutes } from '../../../dashboard/app/pages/patient/routes.ts';
 import { printedFrom } from '../../../dashboard/app/shell/print-report.ts';
 
 const [PATIENT, RECORD] = ['ab'.repeat(32), 'cd'.repeat(32)];
 
 describe('a page that is printed', () => {
-  it('is said to be of the patient whose record it shows, on every page of a doctor that shows one', () => {
-    const shown = doctorRoutes.map(({ path }) => path).filter((path) => path.includes('/patients/:patient'));
+  it('is said to be of the patient whose record it shows, on every page of a doctor or a guardian that shows one', () => {
+    const shown = [...doctorRoutes, ...patientRoutes]
+      .map(({ path }) => path)
+      .filter((path) => /\/(patients|wards)\/:patient/.test(path));
+    expect(shown).toContain('/patient/wards/:patient');
     expect(shown.length).toBeGreaterThan(4);
     for (const path of shown.filter((each) => !each.endsWith('/node'))) {
       const real = path.replace(':patient', PATIENT).replace(':id', RECORD).replace(':code', '8867-4');

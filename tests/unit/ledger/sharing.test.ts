@@ -10,8 +10,19 @@ import {
   readGrant,
   readItem,
   readRequest,
+  RULES,
 } from '#consensus/ledger';
-import { DAY_MS, id32, link, person, recordId, standardConsortium } from './consortium.ts';
+import {
+  addStandardActors,
+  Consortium,
+  DAY_MS,
+  genesisOf,
+  id32,
+  link,
+  person,
+  recordId,
+  standardConsortium,
+} from './consortium.ts';
 
 const maria = person('maria').id;
 const GRANT = grantIdOf(person('alice').id, maria, new Uint8Array(16).fill(1));
@@ -257,5 +268,27 @@ describe('access reports', () => {
     expect(chain.send('alice', 'access.report', report('r1', 'r2'))).toBe('ok');
     const last = readAuditCount(chain.get, maria) - 1;
     expect(readAudit(chain.get, maria, last)).toMatchObject({ kind: 'access.report', action: 'open' });
+  });
+
+  test('are taken late from whoever held the patient’s keys, and from nobody else', () => {
+    const chain = addStandardActors(new Consortium({ ...genesisOf(), version: RULES.lateReports }));
+    const alice = person('alice').id;
+    chain.must('maria', 'keyring.update', {
+      patient: maria,
+      entries: [{ recipient: alice, box: link('box') }],
+    });
+    chain.must('maria', 'assignment.end', { patient: maria, doctor: alice });
+    const plain = { patient: maria, records: [recordId('r1')], action: 'open' as const };
+    const late = { ...plain, accessedAtMs: chain.timeMs };
+    expect(chain.send('alice', 'access.report', plain)).toBe('not-permitted');
+    expect(chain.send('bob', 'access.report', late)).toBe('not-permitted');
+    expect(chain.send('alice', 'access.report', { ...late, records: [recordId('t1')] })).toBe(
+      'other-patient',
+    );
+    expect(chain.send('alice', 'access.report', late)).toBe('ok');
+    expect(readAudit(chain.get, maria, readAuditCount(chain.get, maria) - 1)).toMatchObject({
+      actor: alice,
+      action: 'open',
+    });
   });
 });

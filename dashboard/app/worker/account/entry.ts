@@ -10,6 +10,7 @@ import { keptVault } from '../kept/heights.ts';
 import { placeOf } from './place.ts';
 import { renewKeysLater } from './renewal.ts';
 import { keptKeyrings } from '../kept/keyrings.ts';
+import { reportStore } from '../kept/reports.ts';
 
 /** What unlocking led to: in, or an account that is closed by a decision of the institution. */
 export type Entry =
@@ -45,6 +46,7 @@ export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: Per
     members: place.members,
     vault: await keptVault(toHex(place.chainId)),
     keptKeyrings: async () => keptKeyrings(keys),
+    reportStore,
   });
 }
 

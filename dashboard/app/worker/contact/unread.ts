@@ -8,7 +8,6 @@ import type { WorkerContext } from '../context.ts';
 import { assignmentsOf } from '../doctor/ward.ts';
 import { keepReadMarks, readMarks } from '../kept/marks.ts';
 import type { ReadMark } from '../kept/marks.ts';
-import { reportAll } from '../record/report-all.ts';
 
 /** A doctor looks through many patients, of whose records the newest part is here for the list of her home. */
 export const RECENT_MS = 62 * 86_400_000;
@@ -66,7 +65,6 @@ export async function countUnread(context: WorkerContext): Promise<Counted[]> {
       if (found !== undefined) changed.set(other, { height, records, ...found });
     }),
   );
-  void reportAll(client);
   const now = await (changed.size === 0 ? readMarks(client) : keepReadMarks(client, changed));
   return pairs.map((pair) => {
     const { unread = 0, newestMs = null } = now.get(pair.other) ?? {};

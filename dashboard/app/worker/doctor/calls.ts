@@ -1,5 +1,3 @@
-import { fromHex } from '#crypto';
-import type { WorkerContext } from '../context.ts';
 import { countForProfessional } from '../waiting.ts';
 import { home } from './home.ts';
 import { patients, sealAgain } from './patients.ts';
@@ -19,29 +17,12 @@ export const doctorCalls = {
   'doctor.home': home,
   'doctor.patients': patients,
   'doctor.whose': whose,
-  /** Says on the ledger that something of this patient's record was printed. */
-  'doctor.printed': async (
-    { signedIn, signal }: WorkerContext,
-    { patient, records }: { patient: string; records: string[] },
-  ): Promise<void> => signedIn().client.records.printed(fromHex(patient), records.map(fromHex), { signal }),
-
   'doctor.seal-again': sealAgain,
   'doctor.add-note': addNote,
   'doctor.requests': requests,
   'doctor.who-to-ask': whoToAsk,
   'doctor.request-access': requestAccess,
   'doctor.refuse-request': refuseRequest,
-  /** Openings of this window that are not on the ledger yet, in number of records. */
-  'doctor.waiting-lines': async ({ signedIn }: WorkerContext, _input: void): Promise<number> =>
-    signedIn().client.records.pendingReports(),
-
-  /** Sends them. */
-  'doctor.send-lines': async ({ signedIn, signal }: WorkerContext, _input: void): Promise<number> => {
-    const { records } = signedIn().client;
-    await records.flushReports({ signal });
-    return await records.pendingReports();
-  },
-
   'doctor.recipients': recipients,
   'doctor.delegations': delegations,
   'doctor.delegate': delegate,

@@ -5,7 +5,6 @@ import { institutionName, listedName } from '../directory.ts';
 import { keepView, lastView } from '../last-view.ts';
 import { personOrNothing } from '../record/person.ts';
 import type { PersonView } from '../record/person.ts';
-import { reportAll } from '../record/report-all.ts';
 import type { WorkerContext } from '../context.ts';
 import { assignmentsOf, wardOf } from './ward.ts';
 import { receivedShares } from './received.ts';
@@ -34,7 +33,6 @@ export async function patientsByName(
       return [id, await personOrNothing({ ...self, options: { ...self.options, reports: 'openings' } })];
     }),
   );
-  void reportAll(context.signedIn().client);
   return new Map(named.filter(([, { name }]) => name !== ''));
 }
 

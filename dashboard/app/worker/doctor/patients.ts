@@ -10,7 +10,6 @@ import type { Self } from '../self.ts';
 import { marksOf } from '../record/mark.ts';
 import { personOrNothing, UNNAMED } from '../record/person.ts';
 import type { PersonView } from '../record/person.ts';
-import { reportAll } from '../record/report-all.ts';
 import { assignmentsOf, requireInCharge, wardOf } from './ward.ts';
 
 /** What several ask for at a time goes in one request. */
@@ -55,7 +54,6 @@ export async function patients(context: WorkerContext): Promise<PatientLine[]> {
     () => context.part(named()),
   );
   keepView(client, PATIENTS, named());
-  void reportAll(client);
   return named();
 }
 
@@ -146,7 +144,7 @@ export async function linesOf(context: WorkerContext): Promise<PatientLine[]> {
   );
 }
 
-/** One of many patients: a list of all does not wait for a line in that of each. */
+/** One of many patients: the list writes an audit line for each name that it opens, and none for its searches. */
 function lookingAt(context: WorkerContext, patient: string, known: Map<string, KnownValue>): Self {
   const self = wardOf(context, patient);
   return { ...self, options: { ...self.options, reports: 'openings', known } };

@@ -7,7 +7,6 @@ import { keepView, lastView } from '../last-view.ts';
 import { recentMonths } from '../record/chart.ts';
 import { personOrNothing } from '../record/person.ts';
 import type { PersonView } from '../record/person.ts';
-import { reportAll } from '../record/report-all.ts';
 import type { Self } from '../self.ts';
 import { growing, isUnchanged, linesOf, PATIENTS } from './patients.ts';
 import type { PatientLine } from './patients.ts';
@@ -68,7 +67,6 @@ export async function workList(
   );
   const work = byNews(made);
   keepView(client, WORK, work);
-  void reportAll(client);
   return work;
 }
 

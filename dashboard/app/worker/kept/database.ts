@@ -25,7 +25,14 @@ export type KeptKeyring = KeptDraft;
 /** How far a person has read her messages. */
 export type KeptMarks = KeptDraft;
 
+/** A sealed audit line that waits for the network. */
+export interface KeptReport {
+  name: string;
+  box: Uint8Array;
+}
+
 interface Stores {
+  reports: KeptReport;
   drafts: KeptDraft;
   keyrings: KeptKeyring;
   marks: KeptMarks;
@@ -33,8 +40,8 @@ interface Stores {
 }
 
 const NAME = 'phr-mesh';
-/** Version 1 had no keyrings, version 2 no marks. */
-const VERSION = 3;
+/** Version 1 had no keyrings, version 2 no marks, version 3 no reports. */
+const VERSION = 4;
 let opening: Promise<IDBDatabase> | undefined;
 
 function open(): Promise<IDBDatabase> {
@@ -48,6 +55,8 @@ function open(): Promise<IDBDatabase> {
         result.createObjectStore(name, { keyPath: 'slot' }).createIndex('owner', 'owner');
       if (!result.objectStoreNames.contains('heights'))
         result.createObjectStore('heights', { keyPath: 'chain' });
+      if (!result.objectStoreNames.contains('reports'))
+        result.createObjectStore('reports', { keyPath: 'name' });
     });
     request.addEventListener('success', () => {
       // A newer page in another window waits for it.
@@ -77,7 +86,10 @@ export async function ask<Name extends keyof Stores, T>(
     throw error;
   }
   return new Promise((resolve, reject) => {
-    const transaction = database.transaction(store, mode);
+    const transaction = database.transaction(store, mode, {
+      // A record is shown on the strength of a stored audit line, so that must survive a power cut.
+      durability: store === 'reports' ? 'strict' : 'default',
+    });
     const asked = request(transaction.objectStore(store));
     transaction.addEventListener('complete', () => resolve(asked.result));
     transaction.addEventListener('abort', () => reject(transaction.error ?? new Error('storage refused')));

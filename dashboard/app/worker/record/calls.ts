@@ -1,3 +1,4 @@
+import { pendingLines, printed } from './audit-lines.ts';
 import { holds } from './holds.ts';
 import { latest, list, newest, nodeView, open, series, some } from './reader.ts';
 import { courseOf } from './results.ts';
@@ -18,4 +19,6 @@ export const recordCalls = {
   'record.course': courseOf,
   /** For whoever has the keys, or a grant. */
   'record.save-file': saveStoredFile,
+  'record.printed': printed,
+  'record.pending-lines': pendingLines,
 };

@@ -1,4 +1,4 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import type { Hit, OpenedRecord, PhrClient, SearchResult } from '#node/client';
 import { ClientError } from '#node/client';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#node/records';
@@ -55,15 +55,20 @@ export async function recordsOf(
   return { records, proof: await proofAt(self.client, height, self.options), isComplete: complete };
 }
 
-/** Opens what was not opened before. */
+/** Opens what was not opened before; what was is reported again once its audit line is an hour old. */
 export async function openAll(self: Self, hits: readonly Hit[]): Promise<OpenedRecord[]> {
   const { client, share, options } = self;
   const cache = openedOf(self);
   const fresh = hits.filter(({ recordId }) => !cache.has(toHex(recordId)));
   if (share !== undefined) await share.open(fresh, options);
-  else
-    for (const record of await client.records.openAll(fresh, options))
-      cache.set(toHex(record.hit.recordId), record);
+  else {
+    const cached = hits.filter(({ recordId }) => cache.has(toHex(recordId)));
+    const [records] = await Promise.all([
+      client.records.openAll(fresh, options),
+      client.records.reopened(cached, options),
+    ]);
+    for (const record of records) cache.set(toHex(record.hit.recordId), record);
+  }
   return hits.flatMap((hit) => {
     const known = cache.get(toHex(hit.recordId));
     if (known === undefined) return [];
@@ -91,7 +96,11 @@ export async function hitsOf({ client, patient, share, options }: Self, init: Ch
 /** One record of the patient, opened; from this sign-in's memory when it was opened before. */
 export async function recordById(self: Self, id: string): Promise<OpenedRecord> {
   const known = openedOf(self).get(id);
-  if (known !== undefined) return known;
+  // The cache holds every patient of this sign-in, and the reader's right was checked for this one only.
+  if (known !== undefined && equalBytes(known.hit.patient, self.patient)) {
+    if (self.share === undefined) await self.client.records.reopened([known.hit], self.options);
+    return known;
+  }
   idOf(id);
   // Which compartment it lies in is not on the ledger: it is found among all.
   const { hits } = await hitsOf(self, {});

@@ -17,7 +17,6 @@ import { groundFor, holdsFor } from './holding.ts';
 import { proofAt } from './proof.ts';
 import type { ProofView } from './proof.ts';
 import { resourceIn, viewOf } from './read.ts';
-import { reportingLater } from './report-all.ts';
 import { meantAmong, searchFor } from './search.ts';
 import type { Similar } from './search.ts';
 import { resultViews } from './results.ts';
@@ -122,8 +121,7 @@ export async function chartOf(
     // Lines are read with the key information: it comes behind the first of them, and before the rest.
     if (part === parts[1]) await holdsFor(self);
     coming -= part.length;
-    // The last one says for all of them who looked.
-    records.push(...(await openMeant(coming === 0 ? self : reportingLater(self), part, keywords)));
+    records.push(...(await openMeant(self, part, keywords)));
     if (coming > 0 && onPart !== undefined) onPart({ ...frame, ...(await listOf()), coming });
   }
   if (parts.length === 1) await holdsFor(self);

@@ -3,7 +3,6 @@ import { hitsOf, recentMonths } from './chart.ts';
 import { groundFor } from './holding.ts';
 import { linesOf, openMeant } from './lines.ts';
 import type { ListInput, RecordLine } from './lines.ts';
-import { reportAll, reportingLater } from './report-all.ts';
 
 const MONTHS = 3;
 /** As long as two of the months are at least: nothing of this one was anchored before. */
@@ -14,10 +13,9 @@ const SINCE_MS = 62 * 24 * 3_600_000;
  * not all that there is, whatever they are.
  */
 export async function newestOf(
-  reader: Self,
+  self: Self,
   { categories = [], keywords = [], count }: ListInput,
 ): Promise<RecordLine[]> {
-  const self = reportingLater(reader);
   const nowMs = Date.now();
   const init = {
     ...(categories.length === 0 ? {} : { categories }),
@@ -30,6 +28,5 @@ export async function newestOf(
   const months = recentMonths(MONTHS, nowMs);
   const hits = found.hits.filter(({ compartment }) => months.includes(compartment.period)).slice(0, count);
   const records = await openMeant(self, hits, keywords);
-  void reportAll(self.client);
   return linesOf(self, records, await groundFor(self, records));
 }

@@ -7,7 +7,6 @@ import { plotOfResult } from './series.ts';
 import type { SeriesView } from './series.ts';
 import { recordById, recordsOf } from './chart.ts';
 import { groundFor } from './holding.ts';
-import { reportAll, reportingLater } from './report-all.ts';
 import { readerFor } from './whose.ts';
 import type { RecordPlace } from './whose.ts';
 
@@ -59,9 +58,7 @@ export async function courseOf(context: WorkerContext, input: RecordPlace): Prom
   const view = { sign: sign?.sign.code ?? '', found: [], isComplete: true };
   if (tests.length === 0) return view;
   const anyOf = [...new Set(tests.map(({ keyword }) => keyword))];
-  // Nobody waits for the line that says who looked.
-  const found = await recordsOf(reportingLater(self), { anyOf });
-  void reportAll(self.client);
+  const found = await recordsOf(self, { anyOf });
   const keys = new Set(tests.map(({ key }) => key));
   const all = resultsOf(found.records.map(seriesRecord), await groundFor(self, found.records));
   const repeated = all.filter(({ key, readings }) => keys.has(key) && readings.length > 1);

@@ -65,12 +65,6 @@ export const words = {
   'doctor.patient.search': 'Search',
   'doctor.patient.delegate': 'Share',
   'doctor.patient.note': 'Add a note',
-  'doctor.pending.title': {
-    one: 'Pending: {count} record that you opened is not in the patient’s list yet',
-    other: 'Pending: {count} records that you opened are not in the patients’ lists yet',
-  },
-  'doctor.pending.text':
-    'The network is stopped. Your lines wait in this window and are sent when it works again: keep the window open until then.',
   'doctor.no-access.ways': 'What you can do',
   'doctor.no-access.text':
     'Ask the patient or the doctor in charge. Only when the patient can not be asked and waiting would do harm, use emergency access: it is never silent.',
