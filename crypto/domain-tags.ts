@@ -109,6 +109,7 @@ export const DOMAIN = {
   // node and client
   session: tag('session'),
   credential: tag('credential'),
+  nodeHost: tag('node-host'),
   proxyResponse: tag('proxy-response'),
   releaseAnswer: tag('release-answer'),
   message: tag('message'),

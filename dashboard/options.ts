@@ -94,6 +94,8 @@ export interface DashboardOptions {
    * count, so the node must not be reachable past the proxy.
    */
   behindProxy?: boolean;
+  /** IP addresses or CIDR ranges of the institution, which have a reserve of sign-ins by passphrase. */
+  trustedNetworks?: readonly string[];
   /** A second listener, which speaks TLS itself. */
   tls?: TlsOptions;
   /** The `https://host` that the proxy or `tls` serves. */

@@ -29,6 +29,8 @@ import { Challenges } from './security/challenges.ts';
 import { securityHeaders } from './security/headers.ts';
 import type { AnswerKind } from './security/headers.ts';
 import { AllowedHosts, changesState, isForeign, isFromBrowser } from './security/hosts.ts';
+import { KnownBrowsers } from './security/known-browsers.ts';
+import { PassphraseBudget } from './security/passphrase-budget.ts';
 import { addressKey, RateLimiter } from './security/rate-limits.ts';
 import { SecurityLog } from './security/security-log.ts';
 import { plainCookie, Sessions, tokenOf } from './security/sessions.ts';
@@ -119,7 +121,8 @@ class Core {
   readonly #hub: EventHub;
   readonly #wraps: WrapStore;
   readonly #views: ViewStore;
-  #formerWraps: FormerWraps | undefined;
+  readonly #budget: PassphraseBudget;
+  readonly #formerWraps: FormerWraps;
   /** Undefined when the app was not built. */
   readonly #assets: Assets | undefined;
   readonly #accounts: RateLimiter;
@@ -148,6 +151,8 @@ class Core {
     this.#sessions.onReplace = (id, next) => this.#hub.sessionReplaced(id, next);
     this.#assets = assetsOf(logger, options.assets);
     this.#wraps = new WrapStore(options.accountsFile ?? ':memory:', backend.random(32), () => clock.now());
+    this.#budget = new PassphraseBudget(options.trustedNetworks ?? [], clock);
+    this.#formerWraps = new FormerWraps({ ...options, wraps: this.#wraps, budget: this.#budget });
     this.#views = new ViewStore(options.accountsFile);
     this.#accounts = new RateLimiter(limits.accountRate, clock);
     this.#addresses = new RateLimiter(limits.addressRate, clock);
@@ -157,7 +162,7 @@ class Core {
     const { name, host, publicOrigin, services, mail, accountsFile = ':memory:' } = this.#options;
     this.#hosts = new AllowedHosts({ name, host, port, publicOrigin });
     this.#hub.start();
-    this.#formerWraps = new FormerWraps({ ...this.#options, wraps: this.#wraps });
+    this.#formerWraps.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
     this.mailing = Mailing.open({ ...this.#options, options: mail, file: accountsFile, url });
     this.#kept = services.safekeep(this.#wraps.pages);
@@ -172,7 +177,7 @@ class Core {
     this.#unsubscribe?.();
     this.#hub.stop();
     this.#sessions.endAll();
-    this.#formerWraps?.stop();
+    this.#formerWraps.stop();
     this.#kept?.end();
     this.#wraps.close();
     this.#views.close();
@@ -215,12 +220,16 @@ class Core {
   #router(): Middleware {
     const { services, backend, clock } = this.#options;
     const limits = this.#limits;
+    const browsers = new KnownBrowsers(this.#wraps.browserKey, clock);
     const handlers = createHandlers({
       services,
       backend,
       challenges: new Challenges(backend, clock),
       sessions: this.#sessions,
       wraps: this.#wraps,
+      formerWraps: this.#formerWraps,
+      budget: this.#budget,
+      browsers,
       views: this.#views,
       clock,
       certificateExpiresAtMs: () => this.certificateExpiresAtMs(),
@@ -236,6 +245,7 @@ class Core {
       signIns: new RateLimiter(limits.signInRate, clock),
       registrations: new RateLimiter(limits.registrationRate, clock),
       log: this.#log,
+      browserTagOf: (ctx: Context) => browsers.tagIn(ctx.headers.cookie, { isPlain: this.#isPlain(ctx) }),
     };
     const router = new Router({ prefix: API_PREFIX, sensitive: true, strict: true });
     /** Most routes have no parameter, and are found without trying the pattern of each. */
@@ -303,10 +313,12 @@ class Core {
     const known = this.#exchanges.get(request);
     if (known !== undefined) return known;
     this.#requests += 1;
+    const ip = this.#addressOf(request);
     const caller: Caller = {
       request: this.#requests,
       actor: { kind: 'stranger' },
-      address: addressKey(this.#addressOf(request)),
+      address: addressKey(ip),
+      ip,
       token: undefined,
       session: undefined,
     };

@@ -15,6 +15,7 @@ export { settingsOf } from './settings.ts';
 export const CONFIG_FILE_BYTES_MAX = 64 * 1024;
 export const LISTEN_ADDRESSES_MAX = 8;
 const PEERS_MAX = 64;
+const TRUSTED_NETWORKS_MAX = 256;
 
 const port = z.number().int().min(1).max(65_535);
 const path = z.string().min(1).max(4096);
@@ -55,6 +56,13 @@ const apiSchema = z.strictObject({
     })
     .optional()
     .describe('The `https://host` of the pages, by this proxy or by `tls`: the node answers under it too'),
+  trustedNetworks: z
+    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'expected an IP address or a CIDR range'))
+    .max(TRUSTED_NETWORKS_MAX)
+    .optional()
+    .describe(
+      'IP addresses or CIDR ranges of the institution, which get a reserve of sign-ins by passphrase and no limit per address on them',
+    ),
   tls: tlsSchema.optional(),
 });
 

@@ -23,6 +23,7 @@ import {
   HARDENING_MESSAGE_BYTES_MAX,
   HARDENING_PROTOCOL,
   identityKeyStatement,
+  signHost,
   withPause,
 } from '#node/services';
 import type { NodeServices } from '#node/services';
@@ -120,6 +121,7 @@ class RunningNode implements PhrNode {
       submitTimeoutMs: member.config.limits.submitTimeoutMs,
       genesis: member.genesisBytes,
       identityKey: identityKeyStatement(member),
+      signHost: (host) => signHost(member, host),
       ownBoxes: ownBoxes(member),
       backups: () => readBackupLog(member.config.dataDir),
       institutions: () =>

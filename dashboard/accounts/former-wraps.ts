@@ -3,33 +3,48 @@ import type { Backend } from '#crypto';
 import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import type { NodeServices } from '#node/services';
 import type { Clock, Logger } from '../options.ts';
+import type { PassphraseBudget } from '../security/passphrase-budget.ts';
 import type { Door, WrapStore } from './wrap-store.ts';
 
 const FIRST_MS = 10_000;
 const AGAIN_MS = 60_000;
+const SIGN_IN_WAIT_MS = 5_000;
 const AT_ONCE = 100;
 
 interface FormerWrapsInit {
   readonly wraps: WrapStore;
   readonly services: Pick<NodeServices, 'hardenings'>;
+  readonly budget: Pick<PassphraseBudget, 'takeForUpgrade'>;
   readonly backend: Backend;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /**
- * Gives doors to passphrases that open alone: those of the first release, and of who set one while no other institution was
- * in reach. With a door to each, nobody who signs in has to name to this node what a passphrase gives alone. That goes when
- * its owner signs in the next time.
+ * Adds doors to the passphrases that earlier releases stored without another institution. Current clients sign in only
+ * through a door. The unprotected wrap itself is replaced when its owner next signs in.
  */
 export class FormerWraps {
   readonly #init: FormerWrapsInit;
   readonly #stopped = new AbortController();
   #cancel: (() => void) | undefined;
+  #running: Promise<void> | undefined;
 
   constructor(init: FormerWrapsInit) {
     this.#init = init;
+  }
+
+  start(): void {
     this.#later(FIRST_MS);
+  }
+
+  /** Upgrades waiting passphrases now, because somebody may be signing in with one. Resolves within a few seconds. */
+  async catchUp(): Promise<void> {
+    if (this.#stopped.signal.aborted || !this.#init.wraps.hasFormer()) return;
+    const waited = Promise.withResolvers<void>();
+    const cancel = this.#init.clock.setTimeout(() => waited.resolve(), SIGN_IN_WAIT_MS);
+    await Promise.race([this.#run(), waited.promise]);
+    cancel();
   }
 
   stop(): void {
@@ -38,14 +53,20 @@ export class FormerWraps {
   }
 
   #later(ms: number): void {
-    this.#cancel = this.#init.clock.setTimeout(() => void this.#work(), ms);
+    this.#cancel?.();
+    this.#cancel = this.#init.clock.setTimeout(() => void this.#run(), ms);
+  }
+
+  #run(): Promise<void> {
+    return (this.#running ??= this.#work().finally(() => (this.#running = undefined)));
   }
 
   async #work(): Promise<void> {
-    const { wraps, logger } = this.#init;
+    const { wraps, budget, logger } = this.#init;
     try {
       for (let left = wraps.former(AT_ONCE); left.length > 0; left = wraps.former(AT_ONCE)) {
         for (const one of left) {
+          if (!budget.takeForUpgrade()) return;
           const doors = await this.#doorsTo(one);
           if (this.#stopped.signal.aborted || doors.length === 0) return;
           wraps.addDoors(one.lookup, doors);

@@ -2,18 +2,24 @@ import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
 import { ServiceError } from '#node/services';
 import type { Account, NodeServices } from '#node/services';
 import { bytesOf, done, json } from '../api/call.ts';
-import type { Call, Handlers } from '../api/call.ts';
+import type { Answer, Call, Handlers } from '../api/call.ts';
 import { HttpError } from '../api/errors.ts';
 import type { Clock } from '../options.ts';
+import type { KnownBrowsers } from '../security/known-browsers.ts';
+import type { PassphraseBudget } from '../security/passphrase-budget.ts';
 import { LEAVING } from '../security/sessions.ts';
 import { requireCredentialProof } from './credential-proof.ts';
 import type { CredentialProofParts } from './credential-proof.ts';
+import type { FormerWraps } from './former-wraps.ts';
 import type { ViewStore } from './view-store.ts';
 import type { WrapStore } from './wrap-store.ts';
 
 export interface AccountHandlerParts extends CredentialProofParts {
-  services: Pick<NodeServices, 'account' | 'hardenings' | 'chainId' | 'nodeId'>;
+  services: Pick<NodeServices, 'account' | 'hardenings' | 'signHost' | 'chainId' | 'nodeId'>;
   wraps: WrapStore;
+  formerWraps: FormerWraps;
+  budget: PassphraseBudget;
+  browsers: KnownBrowsers;
   views: ViewStore;
   clock: Pick<Clock, 'now'>;
 }
@@ -42,7 +48,7 @@ export const accountHandlers = (
 });
 
 function wrapHandlers(parts: AccountHandlerParts): Pick<Handlers, WrapRoutes> {
-  const { services, wraps, clock } = parts;
+  const { wraps, clock } = parts;
   return {
     'GET /wraps': ({ actor }) =>
       json({
@@ -82,22 +88,34 @@ function wrapHandlers(parts: AccountHandlerParts): Pick<Handlers, WrapRoutes> {
       const found = { box: toBase64Url(box), ...(wraps.isDoorToFormer(lookup) ? { isFormer: true } : {}) };
       return json(found, isKnown ? {} : { event: { name: 'unlock-missed' } });
     },
-    'POST /unlock/evaluations': async ({ actor, body, signal }) => {
-      // Strangers have no passphrase to set: they may not put a question to everybody.
-      const isNew = body.isNew && actor.kind === 'account';
-      const answers = await services.hardenings({ blinded: fromHex(body.blinded), isNew }, { signal });
-      return json({
-        answers: answers.map(({ node, evaluated, proof, publicKey, signature }) => ({
-          node: toHex(node),
-          evaluated: toHex(evaluated),
-          proof: toBase64Url(proof),
-          publicKey: toHex(publicKey),
-          signature: toBase64Url(signature),
-        })),
-        hasFormer: wraps.hasFormer(),
-      });
-    },
+    'POST /unlock/evaluations': (call) => evaluatePassphrase(parts, call),
   };
+}
+
+async function evaluatePassphrase(
+  { services, wraps, formerWraps, budget, browsers }: AccountHandlerParts,
+  { actor, body, ip, host, browserTag, signal }: Call<{ blinded: string; isNew: boolean }>,
+): Promise<Answer> {
+  const { isNew } = body;
+  // A new passphrase goes to every institution, which only an account may ask for. Clients then sign in and ask again.
+  if (isNew && actor.kind !== 'account') throw new ServiceError('unauthorized');
+  const isApproved = actor.kind === 'account' && actor.account.state === 'active';
+  const admission = budget.take({ ip, account: isApproved ? browsers.tagOf(ownId(actor)) : browserTag() });
+  if (!admission.admitted)
+    throw new ServiceError('rate-limited', { what: 'passphrases', retryAfterMs: admission.retryAfterMs });
+  const answers = await services.hardenings({ blinded: fromHex(body.blinded), isNew }, { signal });
+  if (!isNew && answers.length > 0) await formerWraps.catchUp();
+  return json({
+    answers: answers.map(({ node, evaluated, proof, publicKey, signature }) => ({
+      node: toHex(node),
+      evaluated: toHex(evaluated),
+      proof: toBase64Url(proof),
+      publicKey: toHex(publicKey),
+      signature: toBase64Url(signature),
+    })),
+    hasFormer: wraps.hasFormer(),
+    hostSignature: toBase64Url(services.signHost(host)),
+  });
 }
 
 function viewHandlers({ views, clock }: AccountHandlerParts): Pick<Handlers, ViewRoutes> {

@@ -129,7 +129,7 @@ export class WrapStore {
     return outcome;
   }
 
-  /** Whether a passphrase here has no door yet: only then is it of use to ask for what a passphrase gives alone. */
+  /** Whether a passphrase here has no door yet, so that current clients cannot sign in with it. */
   hasFormer(): boolean {
     this.#hasFormer ??= this.#get(`SELECT 1 FROM wraps WHERE ${HAS_NO_DOOR} LIMIT 1`) !== undefined;
     return this.#hasFormer;
@@ -207,6 +207,11 @@ export class WrapStore {
   isDoorToFormer(lookup: Uint8Array): boolean {
     const sql = `SELECT 1 FROM wraps WHERE lookup = (SELECT wrap FROM doors WHERE lookup = ?) AND ${IS_FORMER}`;
     return this.#get(sql, lookup) !== undefined;
+  }
+
+  /** The key that signs the cookies of known browsers; the same after every restart. */
+  get browserKey(): Uint8Array {
+    return kdf(DOMAIN.account, this.#decoyKey, [utf8('known-browsers')], 32);
   }
 
   close(): void {

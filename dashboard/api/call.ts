@@ -17,6 +17,11 @@ export interface Call<Body> {
   agent: string | undefined;
   /** A browser keeps its session in a cookie that no script can read. */
   fromBrowser: boolean;
+  ip: string | undefined;
+  /** The `Host` header: one of the names under which this node answers. */
+  host: string;
+  /** The account tag in the cookie of a browser that has signed in before (see `KnownBrowsers`). */
+  browserTag: () => string | undefined;
   signal: AbortSignal;
 }
 

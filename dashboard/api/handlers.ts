@@ -106,6 +106,7 @@ function networkHandlers({
 function sessionHandlers({
   services,
   backend,
+  browsers,
   challenges,
   sessions,
 }: HandlerParts): HandlersOf<
@@ -147,7 +148,10 @@ function sessionHandlers({
     'GET /session/wrapping-key': ({ actor, token }) => {
       const key = token === undefined ? undefined : sessions.wrappingKeyOf(token);
       if (key === undefined || actor.kind !== 'account') throw new ServiceError('unauthorized');
-      return json({ person: toHex(actor.account.id), key: toBase64Url(key) });
+      const { id, state } = actor.account;
+      // The pages ask for this key after every sign-in. Anybody can register, so only approval makes a browser known.
+      const known = state === 'active' ? { headers: { 'Set-Cookie': browsers.cookieFor(id) } } : {};
+      return json({ person: toHex(id), key: toBase64Url(key) }, known);
     },
     'DELETE /session': ({ token, session = '', fromBrowser }) => {
       if (token !== undefined) sessions.end(token);

@@ -22,6 +22,8 @@ export interface Caller {
   actor: Actor;
   /** The key under which limits count the address. */
   address: string;
+  /** The whole IP address. */
+  ip: string | undefined;
   token: string | undefined;
   /** The live session that it came with; `ended` when it came with one that is no more. */
   session: { id: string } | 'ended' | undefined;
@@ -37,6 +39,7 @@ export interface PipelineParts {
   signIns: RateLimiter;
   registrations: RateLimiter;
   log: SecurityLog;
+  browserTagOf(ctx: Context): string | undefined;
 }
 
 /** Where somebody without a session tries secrets. */
@@ -78,6 +81,9 @@ export async function serve(
         session: typeof caller.session === 'object' ? caller.session.id : undefined,
         agent: caller.agent,
         fromBrowser: isFromBrowser(ctx.headers),
+        ip: caller.ip,
+        host: ctx.get('Host').toLowerCase(),
+        browserTag: () => parts.browserTagOf(ctx),
         signal,
       };
       return (handler as (call: Call<unknown>) => Answer | Promise<Answer>)(call);

@@ -1,4 +1,4 @@
-import { isIPv6 } from 'node:net';
+import { isIPv4, isIPv6 } from 'node:net';
 import type { Clock, Rate } from '../options.ts';
 
 export const BUCKETS_MAX = 10_000;
@@ -35,18 +35,25 @@ export class RateLimiter {
     const nowMs = this.#clock.now();
     const bucket = this.#bucketOf(key, nowMs);
     this.#refill(bucket, nowMs);
-    if (bucket.tokens < 1) {
-      return {
-        admitted: false,
-        retryAfterMs: Math.ceil(((1 - bucket.tokens) / this.#rate.perSecond) * 1000),
-      };
-    }
+    if (bucket.tokens < 1) return { admitted: false, retryAfterMs: this.#waitMsOf(bucket) };
     bucket.tokens -= 1;
     return { admitted: true };
   }
 
+  /** How long the key must wait for a token; 0 when it has one. Takes no token and creates no bucket. */
+  waitMs(key: string): number {
+    const bucket = this.#buckets.get(key);
+    if (bucket === undefined) return 0;
+    this.#refill(bucket, this.#clock.now());
+    return this.#waitMsOf(bucket);
+  }
+
   get size(): number {
     return this.#buckets.size;
+  }
+
+  #waitMsOf({ tokens }: Bucket): number {
+    return tokens >= 1 ? 0 : Math.ceil(((1 - tokens) / this.#rate.perSecond) * 1000);
   }
 
   #bucketOf(key: string, nowMs: number): Bucket {
@@ -97,4 +104,16 @@ export function addressKey(address: string | undefined): string {
     .slice(0, 4)
     .map((group) => Number.parseInt(group, 16).toString(16))
     .join(':')}::/64`;
+}
+
+/**
+ * The key of an address, and keys of the networks around it, since one party may own many addresses: a site is an IPv4 /24
+ * or an IPv6 /48, and a provider is an IPv4 /16 or an IPv6 /32. Everything that is not an IP address shares one site.
+ */
+export function networksOf(ip: string): { address: string; site: string; provider: string } {
+  const address = addressKey(ip);
+  const parts = isIPv4(address) || isIPv6(ip) ? address.split(/[.:]/) : [];
+  const family = isIPv4(address) ? 'v4' : 'v6';
+  const prefix = (length: number): string => [family, ...parts.slice(0, length)].join(' ');
+  return { address, site: prefix(3), provider: prefix(2) };
 }

@@ -224,8 +224,8 @@ export class Sessions {
   }
 }
 
-/** The prefix of the other demands `Secure`. */
-const PLAIN_COOKIE = 'phr-session';
+/** Browsers accept a cookie with this prefix only if it is `Secure`, so plain HTTP goes without it. */
+const SECURE_PREFIX = '__Host-';
 
 /**
  * The token of a request: `Authorization: Bearer` of a program, else the cookie of a browser.
@@ -242,12 +242,21 @@ export function tokenOf(
   | undefined {
   const bearer = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1];
   if (bearer !== undefined) return { token: bearer, from: 'bearer' };
-  const cookies = (headers.cookie ?? '').split(';').map((part) => part.trim());
-  const name = isPlain ? PLAIN_COOKIE : SESSION_COOKIE;
+  const token = cookieOf(headers.cookie, SESSION_COOKIE, { isPlain });
+  return token === undefined ? undefined : { token, from: 'cookie' };
+}
+
+/** The value of one of our cookies in a `Cookie` header. */
+export function cookieOf(
+  header: string | undefined,
+  secureName: string,
+  { isPlain }: { isPlain: boolean },
+): string | undefined {
+  const name = isPlain ? secureName.replace(SECURE_PREFIX, '') : secureName;
+  const cookies = (header ?? '').split(';').map((part) => part.trim());
   const own = cookies.filter((part) => part.startsWith(`${name}=`));
   // Two cookies of that name: somebody else planted one, and it is not for us to guess which.
-  if (own.length !== 1) return undefined;
-  return { token: (own[0] ?? '').slice(name.length + 1), from: 'cookie' };
+  return own.length === 1 ? own[0]?.slice(name.length + 1) : undefined;
 }
 
 /**
@@ -261,7 +270,7 @@ export function sessionCookie(token: string | undefined): string {
 
 /** A `Set-Cookie` of ours for plain HTTP, where Safari takes no `Secure` one, not even from this machine. */
 export function plainCookie(cookie: string): string {
-  return cookie.replace(SESSION_COOKIE, PLAIN_COOKIE).replace(' Secure;', '');
+  return cookie.replace(SECURE_PREFIX, '').replace(' Secure;', '');
 }
 
 /**

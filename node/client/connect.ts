@@ -41,7 +41,7 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
     options,
     'no-session',
   );
-  const shared = { baseUrl, backend, fetch: fetchFunction, vault, members };
+  const shared = { baseUrl, backend, fetch: fetchFunction, vault, members, isNodeIdClaimed: true };
   const place = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
   const keys = init.keys ?? (await unlockAccount(place, init.unlock, options));
   const client = createClient({ ...shared, genesis, nodeId, keys, reportStore: init.reportStore });

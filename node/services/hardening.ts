@@ -9,6 +9,7 @@ import {
   expectMap,
   signTagged,
   toHex,
+  utf8,
 } from '#crypto';
 import type { Backend, NodeKeys } from '#crypto';
 import { evaluateIdentities } from '#crypto/identity';
@@ -65,6 +66,15 @@ export class Hardener {
       throw error;
     }
   }
+}
+
+/** The node's signed statement that it answers under this host name, with which a client checks the node's id (SCHEME 7). */
+export function signHost(
+  { backend, chainId, keys }: Pick<HardenerInit, 'backend' | 'chainId' | 'keys'>,
+  host: string,
+): Uint8Array {
+  const statement = concatBytes(chainId, keys.id, utf8(host));
+  return signTagged(backend, DOMAIN.nodeHost, statement, keys.validator.secretKey);
 }
 
 export interface HardeningInit {

@@ -31,6 +31,7 @@ export {
   HARDENING_MESSAGE_BYTES_MAX,
   HARDENING_PROTOCOL,
   HARDENINGS_PER_HOUR,
+  signHost,
   Hardener,
 } from './hardening.ts';
 export { collectIdentities, identityKeyStatement } from './identity.ts';

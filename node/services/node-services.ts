@@ -48,6 +48,7 @@ import type {
 
 export interface NodeServicesInit extends Omit<ConversionsInit, 'request' | 'state'> {
   identityKey: IdentityKeyStatement;
+  signHost: NodeServices['signHost'];
   backups: () => RecordedBackup[];
   oracle: IdentityOracle;
   institutions(): readonly Uint8Array[];
@@ -130,13 +131,6 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     account: (id) => accountOf(get, id),
     recoveredAccount: (keys) => recovered.find(keys),
     ...storeCalls(init),
-    receipts: async (args, { signal }) => {
-      try {
-        return await init.collectReceipts(args, { signal });
-      } catch (cause) {
-        throw new ServiceError('not-enough-holders', {}, { cause });
-      }
-    },
     refusals: (reader) => init.proxy.refusals(reader),
     backups: ({ role, home }) => {
       if (role !== 'administrator' || !equalBytes(home, init.nodeId)) throw new ServiceError('forbidden');
@@ -148,16 +142,24 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     identityKey: () => init.identityKey,
     identities: (args, { signal }) => collectIdentities({ ...init, ...holders }, args, signal),
     hardenings: (args, { signal }) => collectHardenings({ ...init, ...holders }, args, signal),
+    signHost: init.signHost,
     conversions: (args, { signal }) => collectConversions(holders, args, signal),
     releases: (args, { signal }) => collectReleases(holders, args, signal),
   };
 }
 
-type StoreCalls = Pick<NodeServices, 'putBlocks' | 'getBlock' | 'getBlockHere'>;
+type StoreCalls = Pick<NodeServices, 'putBlocks' | 'getBlock' | 'getBlockHere' | 'receipts'>;
 
 const storeCalls = (init: NodeServicesInit): StoreCalls => {
   const { network } = init;
   return {
+    receipts: async (args, { signal }) => {
+      try {
+        return await init.collectReceipts(args, { signal });
+      } catch (cause) {
+        throw new ServiceError('not-enough-holders', {}, { cause });
+      }
+    },
     putBlocks: async (blocks, person) => {
       const addressed = blocks.map(({ codec, bytes }) => ({ cid: addressOf(codec, bytes), bytes }));
       await admitBlocks(init, addressed, person);

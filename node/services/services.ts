@@ -88,6 +88,8 @@ export interface NodeServices {
     args: { blinded: Uint8Array; isNew: boolean },
     options: { signal: AbortSignal },
   ): Promise<HardeningAnswer[]>;
+  /** Signs that this node answers under a host name. The caller must have checked that it does. */
+  signHost(host: string): Uint8Array;
   /** Asks the institutions for their parts of a shared key, sealed to the requester, but for those of `without`. */
   releases(
     args: { request: ReleaseRequest; requester: Uint8Array; without: readonly Uint8Array[] },

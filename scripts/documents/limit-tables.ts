@@ -7,6 +7,7 @@ import { PASSPHRASE_LENGTH_MIN } from '../../dashboard/app/pages/public/passphra
 import { SHOWN_BYTES_MAX } from '../../dashboard/app/worker/record/writing.ts';
 import { DEFAULT_LIMITS as LIMITS } from '../../dashboard/options.ts';
 import { CHALLENGE_LIFETIME_MS } from '../../dashboard/security/challenges.ts';
+import { PASSPHRASE_POOLS, PASSPHRASE_SHARES } from '../../dashboard/security/passphrase-budget.ts';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../dashboard/security/sessions.ts';
 import { tableOf } from './markdown.ts';
 
@@ -16,6 +17,29 @@ const hours = (ms: number): string => `${ms / 3_600_000} hours`;
 const mebibytes = (bytes: number): string => `${bytes / 2 ** 20} MiB`;
 const rate = ({ perSecond, burst }: { perSecond: number; burst: number }): string =>
   `${perSecond} a second, in bursts of ${burst}`;
+const hourlyRate = ({ perSecond, burst }: { perSecond: number; burst: number }): string =>
+  `${Math.round(perSecond * 3600)} an hour, in bursts of ${burst}`;
+
+const PASSPHRASE_ROWS = (
+  [
+    [
+      'from known browsers',
+      PASSPHRASE_POOLS.known,
+      'an approved account signed in there in the last 90 days',
+    ],
+    ['from the known browsers of one account', PASSPHRASE_SHARES.account, 'further ones count by address'],
+    [
+      'from trusted networks',
+      PASSPHRASE_POOLS.trusted,
+      '`api.trustedNetworks` and loopback; further ones count by address',
+    ],
+    ['from everybody else', PASSPHRASE_POOLS.strangers, 'shared under the next three limits'],
+    ['per IPv4 address or IPv6 /64', PASSPHRASE_SHARES.address, 'one connection'],
+    ['per IPv4 /24 or IPv6 /48', PASSPHRASE_SHARES.site, 'one site'],
+    ['per IPv4 /16 or IPv6 /32', PASSPHRASE_SHARES.provider, 'one provider'],
+    ['for upgrading old accounts', PASSPHRASE_POOLS.upgrades, 'one for each passphrase of release 0.1.0'],
+  ] as const
+).map(([who, limit, why]) => [`passphrase checks ${who}`, hourlyRate(limit), why]);
 
 export function sessionTable(): string {
   return tableOf(
@@ -44,6 +68,7 @@ export function sessionTable(): string {
         rate(LIMITS.signInRate),
         'each guess of a passphrase also costs one Argon2id computation',
       ],
+      ...PASSPHRASE_ROWS,
       ['registrations per address', rate(LIMITS.registrationRate), 'registering needs no account'],
       ['requests per account', rate(LIMITS.accountRate), 'counted separately from addresses'],
       ['requests per address', rate(LIMITS.addressRate), 'so a stranger cannot lock out a signed-in user'],

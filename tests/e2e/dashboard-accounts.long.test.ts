@@ -253,7 +253,8 @@ describe('sessions', () => {
       await page.clock.install();
       await signIn(page, NAME, SECOND);
       await page.waitForURL((url) => url.pathname === '/patient');
-      const [cookie] = await context.cookies();
+      const sessionCookie = async () => (await context.cookies()).find(({ name }) => name === 'phr-session');
+      const cookie = await sessionCookie();
       const headers = { authorization: `Bearer ${cookie?.value}` };
       const status = async (): Promise<number> =>
         (await fetch(`${world.node().apiUrl}/api/v1/sessions`, { headers })).status;
@@ -268,7 +269,7 @@ describe('sessions', () => {
         .last()
         .click();
       expect((await left).status()).toBe(204);
-      await eventually(() => context.cookies()).toEqual([]);
+      await eventually(sessionCookie).toBeUndefined();
       expect(await status()).toBe(401);
       await context.close();
     }

@@ -177,7 +177,7 @@ describe('a form that was not sent', () => {
     const second = await tab(0);
     await second.getByText(/^Brought back: what you typed until/).waitFor();
     await second.close();
-    const [cookie] = await context.cookies();
+    const cookie = (await context.cookies()).find(({ name }) => name === 'phr-session');
     // A browser that is closed forgets what names no end.
     expect(cookie?.expires).toBe(-1);
     // Else it would go on saying that somebody is here.

@@ -20,7 +20,7 @@ import { requireFreePorts } from '../../scripts/devnet/ports.ts';
 import { genesisFile, prepareDevnet } from '../../scripts/devnet/prepare.ts';
 import { NODE_ENTRY, ROOT } from '../../scripts/devnet/programs.ts';
 import { waitReady } from '../../scripts/devnet/readiness.ts';
-import { passphraseOf } from '../../scripts/devnet/seeded-keys.ts';
+import { passphraseOf, personKeysOf } from '../../scripts/devnet/seeded-keys.ts';
 import { requireState } from '../../scripts/devnet/state-file.ts';
 
 const FIXTURES = join(import.meta.dirname, '../fixtures/released');
@@ -65,13 +65,15 @@ export class ReleasedNetwork {
     rmSync(this.scratch, { recursive: true, force: true });
   }
 
-  async signIn(name: string, nodeIndex: number) {
+  async signIn(name: string, nodeIndex: number, by: 'passphrase' | 'keys' = 'passphrase') {
     const { seed, nodes } = this.plan;
+    const backend = await createNativeBackend();
+    const unlock = { kind: 'passphrase', name, passphrase: passphraseOf(seed, name) } as const;
     return await connect({
       node: nodes[nodeIndex]!.apiUrl,
       genesis: new Uint8Array(readFileSync(genesisFile(this.dataDir))),
-      backend: await createNativeBackend(),
-      unlock: { kind: 'passphrase', name, passphrase: passphraseOf(seed, name) },
+      backend,
+      ...(by === 'keys' ? { keys: personKeysOf(backend, seed, name) } : { unlock }),
     });
   }
 }

@@ -58,7 +58,9 @@ const updated = async (): Promise<string[]> =>
 
 it('two institutions update, one after the other, and every block needs votes of both releases', async () => {
   expect(await updated()).toEqual([]);
-  const doctor = await network.signIn('elena-petrova', 3);
+  // Today's client gives no passphrase to a node of that release, which could test guesses against it.
+  await expect(network.signIn('elena-petrova', 3)).rejects.toMatchObject({ code: 'unreachable' });
+  const doctor = await network.signIn('elena-petrova', 3, 'keys');
   await update('north', doctor, ['mei-tanaka', 'tomasz-nowak']);
   await update('south', doctor, ['grace-okafor', 'johnnie-hermiston']);
   expect(await updated()).toEqual(['north', 'south']);

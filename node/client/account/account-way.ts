@@ -13,7 +13,10 @@ export interface Way {
   readonly labelKey: Uint8Array;
 }
 
-/** Keeps the root at the node under one more way into the account; the secrets are wiped. */
+/**
+ * Keeps the root at the node under one more way into the account; the secrets are wiped.
+ * @throws ClientError `unreachable` for a passphrase while no other institution answers
+ */
 export async function addWay(
   connection: Connection,
   { kind, secrets, label, labelKey }: Way,
@@ -23,7 +26,7 @@ export async function addWay(
   const inner = wrapAccount(secrets, { root: keys.root, person: keys.id });
   const doors = kind === 'passphrase' ? await doorsTo(connection, inner, secrets, options) : [];
   wipe(secrets.key);
-  // Where no other institution is in reach the passphrase opens alone, until the node reaches one.
+  // Only passkeys and recovery codes have no doors: they cannot be guessed.
   const { lookup, box } = doors[0] ?? { lookup: secrets.lookup, box: inner };
   const labelled = { lookup, key: labelKey };
   const json = {

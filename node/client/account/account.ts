@@ -61,7 +61,8 @@ export interface WrapLine {
 }
 
 /** Where an account is unlocked. A passphrase needs the verified members, so `vault` and `members` apply as they do to a client. */
-export interface AccountNode extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members'> {
+export interface AccountNode
+  extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members' | 'isNodeIdClaimed'> {
   readonly baseUrl: string;
   readonly backend: Backend;
   readonly fetch?: typeof fetch;
@@ -140,16 +141,16 @@ async function boxOf(
   return { box: fromBase64Url(box), isFormer };
 }
 
+/** For passkeys and recovery codes only: the node could test guesses of a passphrase against this lookup. */
 async function openAlone(api: NodeApi, secrets: AccountSecrets, options: CallOptions): Promise<Opened> {
   const { box } = await boxOf(api, secrets, options);
-  // A passphrase that opens the account without another institution always needs to be strengthened.
-  return { ...unwrapAccount(secrets, box), isFormer: true };
+  return { ...unwrapAccount(secrets, box), isFormer: false };
 }
 
 /**
- * Through the door of any institution that takes part in the passphrase. What the passphrase gives alone is named to the
- * node only while that says that it has passphrases from before: it could try others against that.
- * @throws ClientError `unreachable` with `other-institutions` when none of them is in reach
+ * Opens the account through the door of any institution that takes part in the passphrase.
+ * @throws ClientError `unreachable` with `other-institutions` when none of them answers, and with `passphrase-upgrade` when
+ * nothing opens while the node is still upgrading passphrases of an earlier release
  */
 async function openHardened(
   node: AccountNode,
@@ -167,13 +168,12 @@ async function openHardened(
       if (!(error instanceof CryptoError)) throw error;
     }
   }
-  if (hasFormer) return await openAlone(api, secrets, options);
-  if (doors.length === 0) throw new ClientError('unreachable', { what: 'other-institutions' });
+  if (hasFormer) throw new ClientError('unreachable', { what: 'passphrase-upgrade' });
   throw new CryptoError('open-failed');
 }
 
 async function connectionTo(node: AccountNode, api: NodeApi, options: CallOptions): Promise<Connection> {
-  const { baseUrl, backend, chainId, nodeId, fetch, vault, members } = node;
+  const { baseUrl, backend, chainId, nodeId, fetch, vault, members, isNodeIdClaimed } = node;
   let genesis = node.genesisBytes;
   if (genesis === undefined) {
     const request = { method: 'GET', path: '/genesis' } as const;
@@ -184,6 +184,7 @@ async function connectionTo(node: AccountNode, api: NodeApi, options: CallOption
     backend,
     genesis,
     nodeId: toHex(nodeId),
+    isNodeIdClaimed,
     fetch,
     vault,
     members,
@@ -200,7 +201,7 @@ export class Account {
     this.#connection = connection;
   }
 
-  /** Lets this account name and passphrase open the account. @throws ClientError `input-invalid`, `refused` */
+  /** Lets this account name and passphrase open the account. @throws ClientError `input-invalid`, `refused`, `unreachable` */
   async addPassphrase(
     init: { readonly name: string; readonly passphrase: string },
     options: CallOptions = {},

@@ -6,6 +6,7 @@ import {
   fromBase64Url,
   fromHex,
   toHex,
+  utf8,
   verifyTagged,
 } from '#crypto';
 import type { AccountSecrets, Backend } from '#crypto';
@@ -16,11 +17,12 @@ import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { NodeApi } from '../wire/node-api.ts';
 import { readRoster } from '../institutions/roster.ts';
+import type { RosterEntry } from '../institutions/roster.ts';
 
 /** What other institutions made of a passphrase: the secrets of one door to the account for each. */
 export interface Hardened {
-  readonly doors: readonly AccountSecrets[];
-  /** The node has passphrases that none of them takes part in yet: this may be one. */
+  readonly doors: readonly [AccountSecrets, ...AccountSecrets[]];
+  /** The node says that it has passphrases without doors. This may choose an error message and nothing else. */
   readonly hasFormer: boolean;
 }
 
@@ -34,6 +36,8 @@ export interface HardeningWay {
 /**
  * Has other institutions evaluate what a passphrase gives, through the node and unseen by it (SCHEME 7). The key of each is
  * signed by its validator key, which the ledger proves: a node that evaluated by itself could try passphrases afterwards.
+ * No answer of the node makes a client go on without another institution.
+ * @throws ClientError `unreachable` when no other institution answers, `proof-invalid` when the node does not prove its id
  */
 export async function hardened(
   { api, backend, connect }: HardeningWay,
@@ -49,16 +53,14 @@ export async function hardened(
     answer = await api.json(request, hardeningSchema, options, isNew ? undefined : 'no-session');
   } catch (error) {
     // A node of the first release.
-    if (error instanceof ClientError && error.api?.code === 'not-found')
-      return { doors: [], hasFormer: true };
-    throw error;
+    throw error instanceof ClientError && error.api?.code === 'not-found' ? noOtherInstitution() : error;
   }
-  if (answer.answers.length === 0) return { doors: [], hasFormer: answer.hasFormer };
+  if (answer.answers.length === 0) throw noOtherInstitution();
   const connection = await connect();
   const { chainId, nodeId } = connection;
-  const members = (await readRoster(connection, options)).filter(
-    ({ id, isMember }) => isMember && toHex(id) !== nodeId,
-  );
+  const roster = await readRoster(connection, options);
+  verifyNodeId(connection, roster, answer.hostSignature);
+  const members = roster.filter(({ id, isMember }) => isMember && toHex(id) !== nodeId);
   const doors = answer.answers.flatMap((one) => {
     const institution = members.find(({ id }) => toHex(id) === one.node);
     const publicKey = fromHex(one.publicKey);
@@ -76,8 +78,26 @@ export async function hardened(
       throw error;
     }
   });
-  const distinct = doors.filter(
+  const [first, ...rest] = doors.filter(
     (door, i) => doors.findIndex((one) => equalBytes(one.lookup, door.lookup)) === i,
   );
-  return { doors: distinct, hasFormer: answer.hasFormer };
+  if (first === undefined) throw noOtherInstitution();
+  return { doors: [first, ...rest], hasFormer: answer.hasFormer };
+}
+
+const noOtherInstitution = (): ClientError => new ClientError('unreachable', { what: 'other-institutions' });
+
+/** A node that could claim another member's id would pass off its own evaluation as that of another institution. */
+function verifyNodeId(
+  { backend, chainId, nodeId, hostToProve }: Connection,
+  roster: readonly RosterEntry[],
+  signature: string | undefined,
+): void {
+  if (hostToProve === undefined) return;
+  if (signature === undefined)
+    throw new ClientError('proof-invalid', { what: 'the node does not prove its id and may need an update' });
+  const key = roster.find(({ id }) => toHex(id) === nodeId)?.validatorKey;
+  const statement = concatBytes(chainId, fromHex(nodeId), utf8(hostToProve));
+  if (key === undefined || !verifyTagged(backend, DOMAIN.nodeHost, statement, fromBase64Url(signature), key))
+    throw new ClientError('proof-invalid', { what: 'node id' });
 }

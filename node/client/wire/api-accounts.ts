@@ -58,12 +58,16 @@ export const recoveredSchema = object({ person: nullable(hex32) });
 
 /** What a passphrase gives, blinded, for other institutions to evaluate; all of them for a new passphrase. */
 export const hardeningRequestSchema = object({ blinded: hex32, isNew: bool() });
-/** `hasFormer`: there are passphrases here that no other institution takes part in yet. */
+/**
+ * `hasFormer`: the node has passphrases of an earlier release that it has not upgraded yet. `hostSignature`: the node's
+ * signature over the host name that the request was sent to.
+ */
 export const hardeningSchema = object({
   answers: list(
     object({ node: hex32, evaluated: hex32, proof: base64Url, publicKey: hex32, signature: base64Url }),
   ),
   hasFormer: bool(),
+  hostSignature: optional(base64Url),
 });
 
 /** Of what a page said last, before it is sealed. */

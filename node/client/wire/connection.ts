@@ -22,6 +22,8 @@ export interface ConnectionInit {
   readonly genesis: Uint8Array;
   /** Id of the node as hex: a sign-in is made for this node only. */
   readonly nodeId: string;
+  /** Set when `nodeId` came from the node itself. The node must then prove the id before a passphrase is used. */
+  readonly isNodeIdClaimed?: boolean | undefined;
   readonly backend: Backend;
   readonly keys?: PersonKeys;
   /** What the person's device remembered; a fresh one when absent. */
@@ -54,6 +56,8 @@ export class Connection {
   readonly genesis: Genesis;
   readonly chainId: Uint8Array;
   readonly nodeId: string;
+  /** The host name that the node must sign to prove its id; undefined when the caller supplied the id. */
+  readonly hostToProve: string | undefined;
   readonly vault: Vault;
   readonly clock: { now(): number };
   readonly matching: 'device' | 'questions';
@@ -76,6 +80,7 @@ export class Connection {
     this.genesis = decodeGenesis(init.genesis);
     this.chainId = chainIdOf(this.genesis);
     this.nodeId = init.nodeId;
+    this.hostToProve = init.isNodeIdClaimed === true ? new URL(init.baseUrl).host : undefined;
     this.vault = init.vault ?? emptyVault();
     this.clock = init.clock ?? { now: () => Date.now() };
     this.matching = init.matching ?? 'device';

@@ -99,6 +99,10 @@ describe('config', () => {
 
   it('takes an open API behind a proxy, and a devnet on loopback', () => {
     expect(issuesOf({ ...sound, api: { port: 7401, host: '0.0.0.0', behindProxy: true } })).toEqual([]);
+    const trusting = (...trustedNetworks: string[]) =>
+      issuesOf({ ...sound, api: { port: 7401, trustedNetworks } });
+    expect(trusting('198.51.100.7', '10.0.0.0/8', '2001:db8::/32', '::1')).toEqual([]);
+    expect(trusting('10.0.0.0/33', 'hospital.example')).toHaveLength(2);
     const api = { port: 7401, behindProxy: true, publicOrigin: 'https://phr.hospital.example:8443' };
     expect(parseConfig({ ...sound, api }, '/etc/phr').api.publicOrigin).toBe(api.publicOrigin);
     expect(

@@ -6,7 +6,7 @@ import { decode, fromHex, toBase64Url, toHex } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
 import { connect, emptyVault, MEMBERS_TRUST_MS, TRUST_NODE } from '#node/client';
 import type { ConnectInit, PhrClient } from '#node/client';
-import { Hardener } from '#node/services';
+import { Hardener, signHost } from '#node/services';
 import type { HardeningAnswer } from '#node/services';
 import { phr } from '../cli/run-phr.ts';
 import { fifthNode, joined } from './changing-clinic.ts';
@@ -24,6 +24,7 @@ const boxes = new Map<string, string>();
 /** The first node of the in-memory network, with the routes that a sign-in by passphrase needs. */
 const wire: typeof fetch = async (input, init) => {
   const { network } = clinic;
+  const { backend, chainId, nodes } = network;
   const path = new URL(urlOf(input)).pathname.replace('/api/v1', '');
   const body = (): Record<'lookup' | 'box' | 'blinded', string> => JSON.parse(init?.body as string) as never;
   switch (path) {
@@ -35,7 +36,11 @@ const wire: typeof fetch = async (input, init) => {
     case '/unlock':
       return answer({ box: boxes.get(body().lookup) });
     case '/unlock/evaluations':
-      return answer({ answers: [evaluate(fromHex(body().blinded))], hasFormer: false });
+      return answer({
+        answers: [evaluate(fromHex(body().blinded))],
+        hasFormer: false,
+        hostSignature: toBase64Url(signHost({ backend, chainId, keys: nodes[0]! }, '127.0.0.1')),
+      });
     default:
       return await network.fetchOf(0)(input, init);
   }

@@ -7,7 +7,8 @@ import { Connection } from '../../../node/client/wire/connection.ts';
 import { FakeNetwork } from '../client/fake-node.ts';
 import { urlOf } from '../client/fake-wire.ts';
 import { agentWords } from '../../../dashboard/accounts/agent.ts';
-import { backend, FakeServices, idOf } from './fake-services.ts';
+import { backend, idOf } from './fake-services.ts';
+import { HardeningServices } from './hardening-services.ts';
 import { eventually, serveFake, trySignIn } from './harness.ts';
 import type { Served } from './harness.ts';
 
@@ -19,10 +20,11 @@ const bob = keysOf('bob');
 const MINE = { name: 'maria', passphrase: 'a long passphrase of mine' };
 const opens = (secret: string) => ({ kind: 'passkey', prf: sha256(utf8(secret)) }) as const;
 
+const services = new HardeningServices(network);
 let served: Served;
 
 beforeAll(async () => {
-  const services = Object.assign(new FakeServices(), { nodeId, chainId: network.chainId });
+  network.commit([]);
   for (const keys of [maria, bob]) {
     services.addAccount({ id: keys.id, publicKey: keys.sign.publicKey, secretKey: keys.sign.secretKey });
   }
@@ -30,9 +32,15 @@ beforeAll(async () => {
 });
 afterAll(async () => served.dashboard.stop());
 
-const place = () => ({ baseUrl: served.origin, chainId: network.chainId, nodeId, backend });
+const place = () => ({
+  baseUrl: served.origin,
+  chainId: network.chainId,
+  nodeId,
+  backend,
+  fetch: services.fetch,
+});
 
-function clientOf(keys: PersonKeys, wire: typeof fetch = fetch): PhrClient {
+function clientOf(keys: PersonKeys, wire = services.fetch): PhrClient {
   return createClient({
     fetch: wire,
     baseUrl: served.origin,

@@ -270,6 +270,10 @@ export class FakeServices implements NodeServices {
     return Promise.resolve([]);
   }
 
+  signHost(host: string): Uint8Array {
+    return utf8(host);
+  }
+
   isWatched(device: Uint8Array): Promise<boolean> {
     this.#note('watched', device);
     return Promise.resolve(true);

@@ -1,14 +1,22 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { decode, encode, openAccountBox, secretsFromPassphrase, toHex, wrapAccount } from '#crypto';
-import { blindSecrets, deriveHardeningKeys, hardenedSecrets } from '#crypto/hardening';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import {
+  encode,
+  fromHex,
+  openAccountBox,
+  secretsFromPassphrase,
+  toBase64Url,
+  toHex,
+  wrapAccount,
+} from '#crypto';
+import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
 import { evaluateIdentities } from '#crypto/identity';
-import { createClient, unlockAccount } from '#node/client';
+import { connect, createClient, unlockAccount } from '#node/client';
 import type { PhrClient } from '#node/client';
-import { Hardener, HARDENINGS_PER_HOUR } from '#node/services';
-import type { HardeningAnswer } from '#node/services';
+import { Hardener, HARDENINGS_PER_HOUR, signHost } from '#node/services';
 import { FakeNetwork } from '../client/fake-node.ts';
-import { urlOf } from '../client/fake-wire.ts';
-import { backend, FakeServices } from './fake-services.ts';
+import { statusOf, urlOf } from '../client/fake-wire.ts';
+import { backend } from './fake-services.ts';
+import { hardeningKeysOf as keysOf, HardeningServices } from './hardening-services.ts';
 import { serveFake } from './harness.ts';
 import type { Served } from './harness.ts';
 
@@ -17,53 +25,20 @@ const { chainId } = network;
 const nodeId = network.nodes[0]!.id;
 const maria = network.person('maria');
 const MINE = { name: 'maria', passphrase: 'seven storks over the mill' };
-const ROOM = ['/genesis', '/institutions', '/changes', '/head'];
-
-const keysOf = (institution: number) => deriveHardeningKeys(new Uint8Array(32).fill(institution + 1));
 const clock = { now: () => network.timeMs };
 
-/** The institutions of the network, of which some are away and some lie. */
-class Institutions extends FakeServices {
-  away: number[] = [];
-  /** Answers in the name of others with a key of its own. */
-  impostor: number | undefined;
-  readonly #hardeners = network.nodes.map(
-    (keys, i) => new Hardener({ backend, chainId, keys, hardeningKeys: keysOf(i), clock }),
-  );
-
-  override hardenings({ blinded }: { blinded: Uint8Array }): Promise<HardeningAnswer[]> {
-    return Promise.resolve(
-      [1, 2, 3].flatMap((i) => {
-        if (this.away.includes(i)) return [];
-        const node = network.nodes[i]!.id;
-        const by = this.impostor ?? i;
-        const keys = { ...network.nodes[by]!, id: node };
-        const hardener =
-          this.impostor === undefined
-            ? this.#hardeners[i]!
-            : new Hardener({ backend, chainId, keys, hardeningKeys: keysOf(by), clock });
-        return [decoded(node, hardener.answer(nodeId, blinded))];
-      }),
-    );
-  }
-}
-
-const decoded = (node: Uint8Array, reply: Uint8Array): HardeningAnswer => ({
-  node,
-  ...(decode(reply, 512) as Omit<HardeningAnswer, 'node'>),
-});
-
 describe('a passphrase that other institutions take part in', () => {
-  const services = Object.assign(new Institutions(), { nodeId, chainId });
+  const services = new HardeningServices(network);
   const sent: { path: string; body: string }[] = [];
   let served: Served;
 
-  /** What proves the members comes from the ledger, everything else from the node under test. */
+  /** Answers that a dishonest node gives in place of the true ones, by path. */
+  let lies: Record<string, (body: string) => Response> = {};
   const wire: typeof fetch = async (input, init) => {
     const url = new URL(urlOf(input));
     const path = url.pathname.replace('/api/v1', '');
     if (typeof init?.body === 'string') sent.push({ path, body: init.body });
-    return await (ROOM.includes(path) ? network.fetchOf(0)(input, init) : fetch(input, init));
+    return lies[path]?.(init?.body as string) ?? (await services.fetch(input, init));
   };
   const place = () => ({ baseUrl: served.origin, chainId, nodeId, backend, fetch: wire });
   const client = (): PhrClient =>
@@ -88,7 +63,24 @@ describe('a passphrase that other institutions take part in', () => {
     services.addAccount({ id: maria.id, publicKey: maria.sign.publicKey, secretKey: maria.sign.secretKey });
     served = await serveFake({ services });
   });
+  afterEach(() => {
+    lies = {};
+    services.away = [];
+  });
   afterAll(async () => served.dashboard.stop());
+
+  /** Stores a passphrase as release 0.1.0 did: under what the passphrase gives alone. */
+  async function storeFormer(passphrase: string): Promise<{ lookup: string; box: string }> {
+    const secrets = await secretsFromPassphrase({ ...MINE, passphrase, chainId, nodeId });
+    const lookup = toHex(secrets.lookup);
+    const box = toBase64Url(wrapAccount(secrets, { root: maria.root, person: maria.id }));
+    const token = await served.signIn({ id: maria.id, ...maria.sign });
+    const json = { lookup, kind: 'passphrase', box, label: box };
+    expect((await served.ask({ method: 'POST', path: '/api/v1/wraps', token, json })).status).toBe(204);
+    sent.length = 0;
+    return { lookup, box };
+  }
+  const isSent = (text: string): boolean => sent.some(({ body }) => body.includes(text));
 
   it('opens the account, with any of them in reach, and not without all', async () => {
     await client().account.addPassphrase(MINE);
@@ -154,47 +146,84 @@ describe('a passphrase that other institutions take part in', () => {
     expect(hardener.answer(nodeId, blinded).length).toBeGreaterThan(100);
   });
 
-  it('of before opens as before, gets doors by itself, and is made anew at the next sign-in', async () => {
-    const old = { name: 'maria', passphrase: 'nine geese under the bridge' };
-    const secrets = await secretsFromPassphrase({ ...old, chainId, nodeId });
-    const lookup = toHex(secrets.lookup);
-    const box = Buffer.from(wrapAccount(secrets, { root: maria.root, person: maria.id })).toString(
-      'base64url',
-    );
-    const signer = { id: maria.id, ...maria.sign };
-    const token = await served.signIn(signer);
-    const json = { lookup, kind: 'passphrase', box, label: box };
-    expect((await served.ask({ method: 'POST', path: '/api/v1/wraps', token, json })).status).toBe(204);
-    const find = async () => await unlockAccount(place(), { kind: 'passphrase', ...old });
-    const first = await find();
-    expect(toHex(first.id)).toBe(toHex(maria.id));
-    expect(sent.at(-1)?.body).toContain(lookup);
+  it.each<[string, () => Response]>([
+    ['nobody answered', () => Response.json({ answers: [], hasFormer: true })],
+    [
+      'it is of the first release',
+      () =>
+        Response.json({ error: { code: 'not-found', message: '', safe: '', action: '' } }, { status: 404 }),
+    ],
+  ])('is neither used nor stored without them when the node says that %s', async (_, lie) => {
+    lies = { '/unlock/evaluations': lie };
+    sent.length = 0;
+    expect(await opens()).toBe('unreachable');
+    await expect(client().account.addPassphrase(MINE)).rejects.toMatchObject({ code: 'unreachable' });
+    expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations', '/unlock/evaluations']);
+  });
+
+  it('is not given to a node that claims the id of another member, to pass for a second institution', async () => {
+    const unlock = { kind: 'passphrase', ...MINE } as const;
+    const signIn = () =>
+      connect({ node: served.origin, genesis: network.genesisBytes, backend, fetch: wire, unlock });
+    const claim = (id: Uint8Array) => () => Response.json(statusOf(network, toHex(id)));
+    lies = { '/status': claim(nodeId) };
+    expect((await signIn()).keys.id).toEqual(maria.id);
+    const other = network.nodes[1]!;
+    // The other member signs its own host name for anybody who asks.
+    const relayed = signHost({ backend, chainId, keys: other }, 'phr.other.example');
+    for (const hostSignature of [undefined, relayed, services.signHost(served.host)]) {
+      const evaluateAlone = (body: string): Response => {
+        const own = services.evaluate(0, fromHex((JSON.parse(body) as { blinded: string }).blinded));
+        const answer = {
+          node: toHex(own.node),
+          evaluated: toHex(own.evaluated),
+          proof: toBase64Url(own.proof),
+          publicKey: toHex(own.publicKey),
+          signature: toBase64Url(own.signature),
+        };
+        const signature = hostSignature && toBase64Url(hostSignature);
+        return Response.json({ answers: [answer], hasFormer: false, hostSignature: signature });
+      };
+      lies = { '/status': claim(other.id), '/unlock/evaluations': evaluateAlone };
+      sent.length = 0;
+      await expect(signIn()).rejects.toMatchObject({ code: 'proof-invalid' });
+      expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations']);
+    }
+  });
+
+  it('of the first release opens at once without being named to the node, and is then replaced', async () => {
+    const old = { kind: 'passphrase', name: 'maria', passphrase: 'nine geese under the bridge' } as const;
+    const { lookup, box } = await storeFormer(old.passphrase);
+    const keys = await unlockAccount(place(), old);
+    expect(keys.id).toEqual(maria.id);
     // Clients of release 0.1.0 ask in this way, and reject any other field.
     const unlocked = await served.ask({ method: 'POST', path: '/api/v1/unlock', json: { lookup } });
     expect(unlocked.json()).toEqual({ box });
-    served.clock.advance(60_000);
-    // The node has given it doors: what the passphrase gives alone is not named any more, whatever is typed.
-    const isNamed = async (): Promise<boolean> => {
-      sent.length = 0;
-      await find();
-      return sent.some(({ body }) => body.includes(lookup));
-    };
-    await expect.poll(isNamed).toBe(false);
-    const keys = await find();
     const next = createClient({ ...place(), genesis: network.genesisBytes, nodeId: toHex(nodeId), keys });
     await next.account.strengthenPassphrase();
     expect((await next.account.wraps()).map((one) => one.lookup)).not.toContain(lookup);
-    expect(toHex((await find()).id)).toBe(toHex(maria.id));
+    expect(await opens(old.passphrase)).toBe(toHex(maria.id));
+    expect(isSent(lookup)).toBe(false);
   });
 
-  it('that opened the account alone gets doors at that sign-in', async () => {
-    const alone = { name: 'maria', passphrase: 'five herons in the reeds' };
-    services.away = [1, 2, 3];
-    await client().account.addPassphrase(alone);
-    const keys = await unlockAccount(place(), { kind: 'passphrase', ...alone });
-    services.away = [];
-    const next = createClient({ ...place(), genesis: network.genesisBytes, nodeId: toHex(nodeId), keys });
-    await next.account.strengthenPassphrase();
-    expect(sent.at(-1)).toMatchObject({ path: '/wraps', body: expect.stringContaining('"doors"') as string });
+  it('of the first release is not called wrong, nor named, while the node has not upgraded it', async () => {
+    const passphrase = 'five herons in the reeds';
+    const { lookup } = await storeFormer(passphrase);
+    const honest = services.hardenings.bind(services);
+    const upgrades = vi
+      .spyOn(services, 'hardenings')
+      .mockImplementationOnce(honest)
+      .mockResolvedValueOnce([]);
+    await expect(unlockAccount(place(), { kind: 'passphrase', ...MINE, passphrase })).rejects.toMatchObject({
+      code: 'unreachable',
+      facts: { what: 'passphrase-upgrade' },
+    });
+    upgrades.mockRestore();
+    expect(isSent(lookup)).toBe(false);
+    // The node tries again without anybody signing in.
+    const before = services.evaluations;
+    served.clock.advance(60_000);
+    await expect.poll(() => services.evaluations).toBe(before + 1);
+    expect(await opens(passphrase)).toBe(toHex(maria.id));
   });
 });

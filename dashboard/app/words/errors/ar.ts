@@ -36,11 +36,20 @@ const refusals = {
   'error.record-invalid.former-keys.action':
     'ابحث عن الورقة التي كانت لديك قبل الاستعادة، فالجديدة لا تفتح السجل السابق.',
   'error.unreachable.other-institutions.message':
-    'لا يمكن التحقق من عبارة المرور: لا يمكن الوصول إلى أي مؤسسة أخرى في الشبكة.',
+    'لا يمكن التحقق من عبارة المرور أو حفظها، لأن أي مؤسسة أخرى في الشبكة لا تستجيب.',
   'error.unreachable.other-institutions.safe':
-    'لم يتغير شيء. تشارك مؤسسة أخرى في كل عبارة مرور كي لا يستطيع أحد هنا تخمين عبارتك.',
+    'تشارك مؤسسة أخرى في كل عبارة مرور كي لا يستطيع أحد هنا تخمين عبارتك.',
   'error.unreachable.other-institutions.action':
-    'ادخل بمفتاح المرور أو برمز الاستعادة، أو حاول مجددا بعد بضع دقائق.',
+    'حاول مجددا بعد بضع دقائق. ما زال بإمكانك الدخول بمفتاح المرور أو برمز الاستعادة.',
+  'error.unreachable.passphrase-upgrade.message':
+    'اسم الحساب أو عبارة المرور غير صحيحة، أو أن حسابك ما زال قيد التحديث.',
+  'error.unreachable.passphrase-upgrade.safe': 'لم يتغير شيء.',
+  'error.unreachable.passphrase-upgrade.action':
+    'تحقق مما كتبته. إن كان صحيحا فحاول لاحقا، أو ادخل بمفتاح المرور أو برمز الاستعادة.',
+  'error.rate-limited.passphrases.message': 'تجري الآن محاولات كثيرة بعبارات المرور.',
+  'error.rate-limited.passphrases.safe': 'لم يتم التحقق من عبارة مرورك ولم تُحفظ.',
+  'error.rate-limited.passphrases.action':
+    'حاول مجددا بعد دقيقة. يمكنك أيضا الدخول بمفتاح المرور أو برمز الاستعادة أو من متصفح استخدمته هنا من قبل.',
   'refusal.malformed': OUR_MISTAKE,
   'refusal.other-chain': 'وُقّع هذا لشبكة أخرى.',
   'refusal.expired': 'انتظر هذا طويلا فبطل، ولا يمكن أن ينفذ منه شيء لاحقا.',

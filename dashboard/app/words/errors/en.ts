@@ -37,11 +37,20 @@ export const words = {
   'error.record-invalid.former-keys.action':
     'Look for the paper that you had before the recovery; the new one does not open the former record.',
   'error.unreachable.other-institutions.message':
-    'Your passphrase can not be checked: no other institution of the network is in reach.',
+    'Your passphrase cannot be checked or saved, because no other institution in the network is answering.',
   'error.unreachable.other-institutions.safe':
-    'Nothing was changed. Another institution takes part in every passphrase, so that nobody here can guess yours.',
+    'Another institution takes part in every passphrase, so that nobody here can guess yours.',
   'error.unreachable.other-institutions.action':
-    'Sign in with a passkey or your recovery code, or try again in a few minutes.',
+    'Try again in a few minutes. A passkey or your recovery code still signs you in.',
+  'error.unreachable.passphrase-upgrade.message':
+    'The account name or passphrase is incorrect, or your account is still being updated.',
+  'error.unreachable.passphrase-upgrade.safe': 'Nothing was changed.',
+  'error.unreachable.passphrase-upgrade.action':
+    'Check what you typed. If it is correct, try again later, or sign in with a passkey or your recovery code.',
+  'error.rate-limited.passphrases.message': 'Too many passphrases are being tried at the moment.',
+  'error.rate-limited.passphrases.safe': 'Your passphrase was not checked or saved.',
+  'error.rate-limited.passphrases.action':
+    'Try again in a minute. You can also sign in with a passkey, your recovery code, or a browser that you have used here before.',
   'error.proof-invalid.another history.message':
     'The institutions that this site lists do not match the ones that this browser verified before.',
   'error.proof-invalid.another history.safe':

@@ -1,0 +1,84 @@
+import { BlockList, isIP } from 'node:net';
+import type { Clock, Rate } from '../options.ts';
+import { networksOf, RateLimiter } from './rate-limits.ts';
+import type { Admission } from './rate-limits.ts';
+
+const hourly = (perHour: number, burst: number): Rate => ({ perSecond: perHour / 3600, burst });
+
+/**
+ * Passphrase checks that each group may use. Other institutions answer HARDENINGS_PER_HOUR for this node, and the four
+ * groups together stay within that number in any hour, bursts included. No group can therefore use up another's part.
+ */
+export const PASSPHRASE_POOLS = {
+  known: hourly(2000, 750),
+  trusted: hourly(2000, 750),
+  strangers: hourly(2000, 500),
+  upgrades: hourly(1000, 1000),
+} as const;
+
+/** The share of one account in the pool `known`, and of one address or network (see `networksOf`) in `strangers`. */
+export const PASSPHRASE_SHARES = {
+  account: hourly(30, 20),
+  address: hourly(120, 60),
+  site: hourly(300, 120),
+  provider: hourly(600, 200),
+} as const;
+
+const LIMITS = { ...PASSPHRASE_POOLS, ...PASSPHRASE_SHARES };
+const LOOPBACK = ['127.0.0.0/8', '::1'];
+
+type Charge = readonly [limit: keyof typeof LIMITS, key?: string];
+
+/** Divides the passphrase checks that other institutions perform for this node among those who ask for one. */
+export class PassphraseBudget {
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #limiters = new Map<keyof typeof LIMITS, RateLimiter>();
+  readonly #trusted = new BlockList();
+
+  /** @param trustedNetworks IP addresses or CIDR ranges; loopback addresses are always trusted */
+  constructor(trustedNetworks: readonly string[], clock: Pick<Clock, 'now'>) {
+    this.#clock = clock;
+    for (const network of [...LOOPBACK, ...trustedNetworks]) {
+      const [address = '', bits] = network.split('/');
+      if (bits === undefined) this.#trusted.addAddress(address, familyOf(address));
+      else this.#trusted.addSubnet(address, Number(bits), familyOf(address));
+    }
+  }
+
+  /**
+   * Takes one check from the first pool that the caller belongs to and that has one left.
+   * @param caller.account tag of the approved account whose session or browser cookie came with the request
+   */
+  take({ ip = '', account }: { ip?: string | undefined; account?: string | undefined }): Admission {
+    const { address, site, provider } = networksOf(ip);
+    const choices: Charge[][] = [];
+    if (account !== undefined) choices.push([['known'], ['account', account]]);
+    if (isIP(ip) !== 0 && this.#trusted.check(ip, familyOf(ip))) choices.push([['trusted']]);
+    choices.push([['strangers'], ['address', address], ['site', site], ['provider', provider]]);
+    return this.#takeFirst(choices);
+  }
+
+  /** Takes one check for the node's own upgrade of a passphrase that an earlier release stored. */
+  takeForUpgrade(): boolean {
+    return this.#takeFirst([[['upgrades']]]).admitted;
+  }
+
+  /** A refused request is charged nowhere and creates no bucket, so a flood cannot fill the limiters' tables. */
+  #takeFirst(choices: readonly (readonly Charge[])[]): Admission {
+    const waits = choices.map((charges) =>
+      Math.max(...charges.map(([limit, key = limit]) => this.#limiter(limit).waitMs(key))),
+    );
+    const charges = choices[waits.indexOf(0)];
+    if (charges === undefined) return { admitted: false, retryAfterMs: Math.min(...waits) };
+    for (const [limit, key = limit] of charges) this.#limiter(limit).take(key);
+    return { admitted: true };
+  }
+
+  #limiter(limit: keyof typeof LIMITS): RateLimiter {
+    const limiter = this.#limiters.get(limit) ?? new RateLimiter(LIMITS[limit], this.#clock);
+    this.#limiters.set(limit, limiter);
+    return limiter;
+  }
+}
+
+const familyOf = (address: string): 'ipv4' | 'ipv6' => (address.includes(':') ? 'ipv6' : 'ipv4');

@@ -1,0 +1,55 @@
+import { decode } from '#crypto';
+import { deriveHardeningKeys } from '#crypto/hardening';
+import { Hardener, signHost } from '#node/services';
+import type { HardeningAnswer } from '#node/services';
+import type { FakeNetwork } from '../client/fake-node.ts';
+import { urlOf } from '../client/fake-wire.ts';
+import { backend, FakeServices } from './fake-services.ts';
+
+const LEDGER_ROUTES = /\/(genesis|institutions|changes|head)$/;
+
+export const hardeningKeysOf = (institution: number) =>
+  deriveHardeningKeys(new Uint8Array(32).fill(institution + 1));
+
+/** The services of a network's first node, with real passphrase evaluations by the three others. */
+export class HardeningServices extends FakeServices {
+  away: number[] = [];
+  /** An institution that answers in the name of the others, with its own keys. */
+  impostor: number | undefined;
+  evaluations = 0;
+  readonly #network: FakeNetwork;
+
+  constructor(network: FakeNetwork) {
+    super();
+    this.#network = network;
+    Object.assign(this, { nodeId: network.nodes[0]!.id, chainId: network.chainId });
+  }
+
+  /** Sends requests for ledger proofs to the in-memory network, and all others to the dashboard under test. */
+  readonly fetch: typeof fetch = (input, init) =>
+    (LEDGER_ROUTES.test(urlOf(input)) ? this.#network.fetchOf(0) : fetch)(input, init);
+
+  override hardenings({ blinded }: { blinded: Uint8Array }): Promise<HardeningAnswer[]> {
+    this.evaluations += 1;
+    const answering = [1, 2, 3].filter((i) => !this.away.includes(i));
+    return Promise.resolve(answering.map((i) => this.evaluate(i, blinded, this.impostor)));
+  }
+
+  evaluate(institution: number, blinded: Uint8Array, by = institution): HardeningAnswer {
+    const { chainId, nodes } = this.#network;
+    const node = nodes[institution]!.id;
+    const keys = { ...nodes[by]!, id: node };
+    const hardener = new Hardener({
+      backend,
+      chainId,
+      keys,
+      hardeningKeys: hardeningKeysOf(by),
+      clock: Date,
+    });
+    return { node, ...(decode(hardener.answer(this.nodeId, blinded), 512) as Omit<HardeningAnswer, 'node'>) };
+  }
+
+  override signHost(host: string): Uint8Array {
+    return signHost({ backend, chainId: this.chainId, keys: this.#network.nodes[0]! }, host);
+  }
+}
