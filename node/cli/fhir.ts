@@ -109,7 +109,9 @@ function notifyOf({ values, io }: CommandArgs) {
     if (URL.parse(origin)?.origin !== origin)
       throw new UsageError('--notify takes origins such as https://lab.hospital.example');
   const named = textOption(values, 'subscriptions');
-  if (named === undefined) return { origins };
+  const onOff = (subscription: string, reason: string): void =>
+    io.err(`${JSON.stringify({ event: 'subscription-off', subscription, reason })}\n`);
+  if (named === undefined) return { origins, onOff };
   const file = resolve(io.cwd, named);
   const store = {
     read: (): unknown => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : []),
@@ -118,7 +120,7 @@ function notifyOf({ values, io }: CommandArgs) {
       renameSync(`${file}.new`, file);
     },
   };
-  return { origins, store };
+  return { origins, store, onOff };
 }
 
 /** The patients who have enrolled this hospital's system, as a gateway: it writes for them and reads nothing. */

@@ -33,22 +33,37 @@ export function grantedScopes(asked: string, levels: readonly string[], most?: s
   });
 }
 
+/** Who presented a token. Subscriptions belong to a principal and stop with it. */
+export interface Principal {
+  /** The holder of the server's own token, a registered system, or an app that a person approved. */
+  readonly kind: 'owner' | 'system' | 'app';
+  /** A hash of the server's token, a `client_id`, or the id of one approval. */
+  readonly id: string;
+  /** When an app's approval ends. */
+  readonly endMs?: number | undefined;
+}
+
+/** No `client_id` is empty, so this matches no registered system. */
+export const NOBODY: Principal = { kind: 'system', id: '' };
+
 /** What one caller may do: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
 export class Access {
-  /** Of who has the server's own token: all that the account may. */
+  /** Everything that the account may do. */
   static readonly whole = new Access('system/*.cruds');
   static readonly none = new Access('');
 
   /** The only patient who exists for this caller. */
   readonly patient: string | undefined;
   readonly scopes: string;
+  readonly principal: Principal;
   readonly #scopes: readonly Scope[];
   readonly #most: Access | undefined;
 
-  constructor(scopes: string, patient?: string, most?: Access) {
+  constructor(scopes: string, patient?: string, principal = NOBODY, most?: Access) {
     this.scopes = scopes;
     this.#scopes = scopes.split(' ').flatMap((text) => scopeOf(text) ?? []);
     this.patient = patient;
+    this.principal = principal;
     this.#most = most;
   }
 
@@ -59,7 +74,7 @@ export class Access {
 
   /** As far as `most` allows it too. */
   within(most: Access): Access {
-    return new Access(this.scopes, this.patient, most);
+    return new Access(this.scopes, this.patient, this.principal, most);
   }
 
   /** @param type `*` for all of them */

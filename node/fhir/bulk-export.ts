@@ -71,7 +71,7 @@ export class BulkExports {
       );
     const query = request.query.size === 0 ? '' : `?${request.query}`;
     const job: Job = {
-      request: `${request.base}/${request.path}${query}`,
+      request: `${request.publicBase}/${request.path}${query}`,
       startedMs: Date.now(),
       patient: request.access.patient,
       stopped: new AbortController(),

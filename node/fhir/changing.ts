@@ -64,7 +64,7 @@ export class Changing {
   }
 
   async #answer(request: FhirRequest, draft: Draft): Promise<FhirAnswer> {
-    const [written] = await this.#writing.write([draft], request.base, request);
+    const [written] = await this.#writing.write([draft], request);
     if (written === undefined) throw new Error('nothing came of a draft');
     const { resource } = written.shown;
     const location = locationOf(request.base, written.shown);
@@ -74,7 +74,7 @@ export class Changing {
   }
 
   write(drafts: readonly Draft[], request: FhirRequest): Promise<Written[]> {
-    return this.#writing.write(drafts, request.base, request);
+    return this.#writing.write(drafts, request);
   }
 
   /** @throws FhirError 412 when more than one fits the condition */
@@ -153,7 +153,7 @@ export class Changing {
   /** Erased for good by the patient; others mark it as entered in error, and it is seen here no more. */
   async remove(request: FhirRequest, type: string, id: string): Promise<FhirAnswer> {
     const { patient, records, draft } = await this.removable(request, type, id);
-    if (draft !== undefined) await this.#writing.write([draft], request.base, request);
+    if (draft !== undefined) await this.#writing.write([draft], request);
     if (records.length > 0)
       await this.#account.clientFor(patient).erasure.erase(fromHex(patient), records, request);
     return { status: 204 };

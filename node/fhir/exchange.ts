@@ -12,8 +12,10 @@ export interface FhirRequest {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly body: Uint8Array;
-  /** Where callers reach this server, for the addresses in answers. */
+  /** Where this caller reaches the server, for the links in its answer. It can contain the caller's token. */
   readonly base: string;
+  /** The same address without a token, for everything that is stored or reaches somebody else. */
+  readonly publicBase: string;
   readonly signal: AbortSignal;
   /** What the caller may do. */
   readonly access: Access;

@@ -8,7 +8,7 @@ const PROFILE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefiniti
 export interface Notified {
   /** Address of the Subscription. */
   readonly subscription: string;
-  readonly status: 'requested' | 'active' | 'error';
+  readonly status: 'requested' | 'active' | 'error' | 'off';
   /** Events since it began. */
   readonly count: number;
 }

@@ -183,8 +183,8 @@ export class Reading {
     // A summary of a part would say of the rest that nothing is known.
     request.access.require('*', 'r');
     const view = await this.recordOf(request, patient);
-    const resource = summaryOf(request.base, patient, view, Date.now());
-    await this.#reportEntries(resource, [view], request);
+    const resource = summaryOf(request.publicBase, patient, view, Date.now());
+    await this.#reportEntries(resource, [view], { ...request, base: request.publicBase });
     return { status: 200, resource };
   }
 

@@ -12,7 +12,7 @@ import { Reading } from './reading.ts';
 import { everything, lastN } from './record-operations.ts';
 import { isType } from './search-parameters.ts';
 import { Subscriptions } from './subscriptions.ts';
-import type { SubscriptionsInit } from './subscriptions.ts';
+import type { Authority, SubscriptionsInit } from './subscriptions.ts';
 import { Transactions } from './transaction.ts';
 
 const ID = /^[A-Za-z0-9.-]{1,64}$/;
@@ -26,7 +26,7 @@ export interface RouterInit {
   readonly scopes?: string;
   readonly version: string;
   /** How subscribers are told. */
-  readonly notify?: Pick<SubscriptionsInit, 'origins' | 'store' | 'pollMs'>;
+  readonly notify?: Pick<SubscriptionsInit, 'origins' | 'store' | 'pollMs' | 'onOff'>;
   /** Told of what goes wrong behind an answer. */
   onFailure(this: void, error: unknown): void;
 }
@@ -52,6 +52,11 @@ export class Router {
     this.#exports = new BulkExports(account, this.#reading);
     this.#subscriptions = new Subscriptions({ ...notify, onFailure, account, reading: this.#reading });
     this.#transactions = new Transactions(this.#changing, (request) => this.#route(request));
+  }
+
+  /** Loads the stored subscriptions and starts delivering to those that `authority` still allows. */
+  startNotifying(authority: Authority): void {
+    this.#subscriptions.start(authority);
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,3 @@
-import { timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ClientError } from '#node/client';
 import { jsonOfXml } from '#node/records';
@@ -51,14 +50,15 @@ export class FhirServer extends LocalServer {
   constructor(init: FhirServerInit) {
     super({ port: init.port, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
     this.#init = init;
-    const { clients = [], url, router } = init;
+    const { clients = [], url, router, token } = init;
     this.#signIn = new SignIn({
       clients,
       url,
-      isOwnToken: (token) => this.#isOwnToken(token),
+      token,
       patients: (request) => router.patients(request),
       holder: (request) => router.holder(request),
     });
+    router.startNotifying(this.#signIn);
   }
 
   protected async serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -105,8 +105,8 @@ export class FhirServer extends LocalServer {
     const isPublic = Router.isPublic({ method, path }) || SignIn.isPublic({ path });
     const access = isPublic && inPath === undefined ? Access.none : this.#accessOf(token);
     if (!path.startsWith('Binary/')) checkFormat(acceptedBy(incoming));
-    const place = this.#init.url ?? `http://${host}/fhir`;
-    const base = inPath === undefined ? place : place.replace(/\/fhir$/, `/${inPath}/fhir`);
+    const publicBase = this.#init.url ?? `http://${host}/fhir`;
+    const base = inPath === undefined ? publicBase : publicBase.replace(/\/fhir$/, `/${inPath}/fhir`);
     const body = await readBody(incoming, BODY_BYTES_MAX);
     if (body === undefined)
       throw new FhirError(413, { code: 'too-long', diagnostics: `at most ${BODY_BYTES_MAX} bytes` });
@@ -116,6 +116,7 @@ export class FhirServer extends LocalServer {
       query: url.searchParams,
       body,
       base,
+      publicBase,
       signal,
       access,
       header,
@@ -123,14 +124,8 @@ export class FhirServer extends LocalServer {
     return isResourceInXml(request) ? await inJson(request) : request;
   }
 
-  #isOwnToken(token: string): boolean {
-    const given = Buffer.from(token);
-    const wanted = Buffer.from(this.#init.token);
-    return given.length === wanted.length && timingSafeEqual(given, wanted);
-  }
-
   #accessOf(token: string): Access {
-    const access = this.#isOwnToken(token) ? Access.whole : this.#signIn.accessOf(token);
+    const access = this.#signIn.accessOf(token);
     if (access !== undefined) return access;
     throw new FhirError(
       401,

@@ -1,6 +1,7 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
 import { isLoopback } from '#node/client';
 import { Access, grantedScopes } from './access.ts';
+import type { Principal } from './access.ts';
 import { approvalPage, PAGE_HEADERS, refusalPage } from './approval-page.ts';
 import type { FhirAnswer, FhirRequest } from './exchange.ts';
 import { IDENTITY_ALGORITHM, IdentityTokens } from './identity-tokens.ts';
@@ -12,8 +13,10 @@ const SYSTEM_TOKEN_MS = 5 * 60_000;
 const APP_TOKEN_MS = 60 * 60_000;
 const CODE_MS = 60_000;
 const APPROVAL_MS = 10 * 60_000;
-/** A working day: until then an app renews its tokens without the person. */
+/** A working day: the life of one refresh token, and of an approval with `online_access`. */
 const RENEWAL_MS = 12 * 60 * 60_000;
+/** The life of an approval with `offline_access`. */
+const OFFLINE_MS = 30 * 24 * 60 * 60_000;
 const ASSERTION_TYPE = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer';
 const [AUTHORIZE, TOKEN] = ['auth/authorize', 'auth/token'] as const;
 const KEYS = 'auth/keys';
@@ -28,6 +31,8 @@ interface Approved {
   readonly scopes: readonly string[];
   readonly patient: string | undefined;
   readonly nonce?: string | undefined;
+  /** Shared by all tokens of this approval; renewing never moves its end. */
+  readonly principal: Principal & { readonly endMs: number };
 }
 interface Code extends Approved {
   readonly redirectUri: string;
@@ -38,8 +43,8 @@ export interface SignInInit {
   readonly clients: readonly RegisteredClient[];
   /** Where callers reach the server, when that is not where it listens. */
   readonly url: string | undefined;
-  /** Whether this is the token of the server itself. */
-  isOwnToken(token: string): boolean;
+  /** The server's own token. */
+  readonly token: string;
   /** Among whom the person chooses the one whom an app is about. */
   patients(request: FhirRequest): Promise<readonly { readonly id: string; readonly name: string }[]>;
   /** Who lets apps in: the holder of the account. */
@@ -78,10 +83,16 @@ export class SignIn {
   readonly #approvals = new Tokens<string>(APPROVAL_MS);
   readonly #renewals = new Tokens<Approved>(RENEWAL_MS);
   readonly #identities = new IdentityTokens();
+  /** Prefix of the ids of approvals, which end with this process. */
+  readonly #runId = randomUUID();
+  /** The access of whoever has the server's own token. */
+  readonly owner: Access;
 
   constructor(init: SignInInit) {
     this.#init = init;
     this.#clients = new RegisteredClients(init.clients);
+    const id = createHash('sha256').update(`phr-fhir-owner ${init.token}`).digest('hex');
+    this.owner = new Access(Access.whole.scopes, undefined, { kind: 'owner', id });
   }
 
   static isPublic({ path }: Pick<FhirRequest, 'path'>): boolean {
@@ -89,13 +100,29 @@ export class SignIn {
   }
 
   accessOf(token: string): Access | undefined {
-    return this.#systems.find(token) ?? this.#apps.find(token);
+    return this.#isOwnToken(token) ? this.owner : (this.#systems.find(token) ?? this.#apps.find(token));
+  }
+
+  /** What is left today of access that was granted earlier; undefined when its principal is gone. */
+  remaining(granted: Access): Access | undefined {
+    const { kind, id, endMs = 0 } = granted.principal;
+    if (kind === 'owner') return id === this.owner.principal.id ? granted : undefined;
+    if (kind === 'app') return id.startsWith(this.#runId) && Date.now() < endMs ? granted : undefined;
+    const client = this.#clients.find(id);
+    if (client === undefined || !RegisteredClients.isConfidential(client)) return undefined;
+    return granted.within(new Access(grantedScopes(client.scope, ['system']).join(' ')));
+  }
+
+  #isOwnToken(token: string): boolean {
+    const given = Buffer.from(token);
+    const wanted = Buffer.from(this.#init.token);
+    return given.length === wanted.length && timingSafeEqual(given, wanted);
   }
 
   /** For the paths that `isPublic` names. */
   async answer(request: FhirRequest): Promise<FhirAnswer> {
-    const { path, method, base } = request;
-    if (CONFIGURATIONS.includes(path)) return jsonOf(200, configurationOf(base));
+    const { path, method } = request;
+    if (CONFIGURATIONS.includes(path)) return jsonOf(200, configurationOf(request));
     if (path === KEYS) return jsonOf(200, await this.#identities.keySet());
     if (path === AUTHORIZE) return await this.#authorize(request);
     if (method !== 'POST') return jsonOf(405, { error: 'invalid_request' });
@@ -117,7 +144,8 @@ export class SignIn {
       const scopes = grantedScopes(form.get('scope') ?? '', ['system'], client.scope);
       if (scopes.length === 0) throw new OAuthError('invalid_scope', 'none of this was registered');
       const scope = scopes.join(' ');
-      return tokenAnswer({ access_token: this.#systems.issue(new Access(scope)), scope }, this.#systems);
+      const access = new Access(scope, undefined, { kind: 'system', id: client.client_id });
+      return tokenAnswer({ access_token: this.#systems.issue(access), scope }, SYSTEM_TOKEN_MS);
     }
     if (asked !== 'authorization_code' && asked !== 'refresh_token')
       throw new OAuthError('unsupported_grant_type', 'see grant_types_supported');
@@ -174,19 +202,19 @@ export class SignIn {
   }
 
   async #appToken(approved: Approved, request: FhirRequest): Promise<FhirAnswer> {
-    const { clientId, scopes, patient } = approved;
+    const { clientId, scopes, patient, principal } = approved;
     const scope = scopes.join(' ');
     const isRenewed = scopes.includes('offline_access') || scopes.includes('online_access');
-    const renewal = { clientId, scopes, patient };
+    const renewal = { clientId, scopes, patient, principal };
     return tokenAnswer(
       {
-        access_token: this.#apps.issue(new Access(scope, patient)),
+        access_token: this.#apps.issue(new Access(scope, patient, principal), principal.endMs),
         scope,
         ...(patient === undefined ? {} : { patient }),
         ...(scopes.includes('openid') ? { id_token: await this.#identityToken(approved, request) } : {}),
-        ...(isRenewed ? { refresh_token: this.#renewals.issue(renewal) } : {}),
+        ...(isRenewed ? { refresh_token: this.#renewals.issue(renewal, principal.endMs) } : {}),
       },
-      this.#apps,
+      Math.min(APP_TOKEN_MS, principal.endMs - Date.now()),
     );
   }
 
@@ -199,7 +227,7 @@ export class SignIn {
     const { resourceType, id: subject } = holder;
     const isUserAsked = scopes.includes('fhirUser') || scopes.includes('profile');
     const user = isUserAsked ? `${resourceType}/${subject}` : undefined;
-    return await this.#identities.issue({ issuer: request.base, clientId, subject, user, nonce });
+    return await this.#identities.issue({ issuer: request.publicBase, clientId, subject, user, nonce });
   }
 
   /** Shows the person who asks for what, until she has said yes; then the app has its code. */
@@ -238,12 +266,14 @@ export class SignIn {
     };
     const approvedFor = this.#approvals.take(form.get('approval') ?? '');
     const isApproved =
-      request.access === Access.whole ||
-      this.#init.isOwnToken(form.get('token') ?? '') ||
+      request.access === this.owner ||
+      this.#isOwnToken(form.get('token') ?? '') ||
       approvedFor === query.toString();
     if (!isApproved) return approvalPage({ ...asked, isWrong: form.has('token') });
     const nonce = query.get('nonce') ?? undefined;
-    const approved = { clientId, scopes, redirectUri, challenge, nonce };
+    const endMs = Date.now() + approvalMs(scopes);
+    const principal = { kind: 'app', id: `${this.#runId}/${randomUUID()}`, endMs } as const;
+    const approved = { clientId, scopes, redirectUri, challenge, nonce, principal };
     if (!scopes.some((scope) => /^(?:launch\/)?patient/.test(scope)))
       return back({ code: this.#codes.issue({ ...approved, patient: undefined }) });
     const patients = await this.#init.patients(request);
@@ -257,8 +287,14 @@ export class SignIn {
   }
 }
 
-const tokenAnswer = (answer: object, { lifetimeSeconds }: Tokens<Access>): FhirAnswer =>
-  jsonOf(200, { ...answer, token_type: 'Bearer', expires_in: lifetimeSeconds });
+/** How long an approval lasts. Without a refresh token, that is as long as its code and its one access token. */
+function approvalMs(scopes: readonly string[]): number {
+  if (scopes.includes('offline_access')) return OFFLINE_MS;
+  return scopes.includes('online_access') ? RENEWAL_MS : CODE_MS + APP_TOKEN_MS;
+}
+
+const tokenAnswer = (answer: object, lifetimeMs: number): FhirAnswer =>
+  jsonOf(200, { ...answer, token_type: 'Bearer', expires_in: Math.floor(lifetimeMs / 1000) });
 
 /** By which a client names itself, in the header (RFC 6749, 2.3.1) or the form. An app that nobody registered may send any secret. */
 function credentialsIn(request: FhirRequest, form: URLSearchParams): { id: string; secret: string } {
@@ -292,8 +328,8 @@ function redirection(to: string, parameters: Record<string, string>): FhirAnswer
 }
 
 /** https://hl7.org/fhir/smart-app-launch/conformance.html */
-const configurationOf = (base: string): object => ({
-  issuer: base,
+const configurationOf = ({ base, publicBase }: FhirRequest): object => ({
+  issuer: publicBase,
   jwks_uri: `${base}/${KEYS}`,
   subject_types_supported: ['public'],
   id_token_signing_alg_values_supported: [IDENTITY_ALGORITHM],

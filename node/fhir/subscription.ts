@@ -23,7 +23,6 @@ export interface SubscriptionPlan {
   readonly content: (typeof CONTENTS)[number];
   /** Any of them is enough; none means everything. */
   readonly filters: readonly Query[];
-  readonly endMs: number;
 }
 
 const refuse = (expression: string, diagnostics: string): never => {
@@ -42,7 +41,6 @@ export function planOf(resource: Resource, origins: readonly string[]): Subscrip
   const content = extensionsOf(channel['_payload'], 'backport-payload-content')[0] ?? 'id-only';
   const criteria = extensionsOf(resource['_criteria'], 'backport-filter-criteria');
   if (criteria.length > FILTERS_MAX) refuse('criteria', `at most ${FILTERS_MAX} filters`);
-  const end = textOf(resource['end']);
   return {
     endpoint: endpointOf(textOf(channel['endpoint']) ?? '', origins),
     headers: headersOf(channel['header']),
@@ -50,11 +48,14 @@ export function planOf(resource: Resource, origins: readonly string[]): Subscrip
       CONTENTS.find((one) => one === content) ??
       refuse('channel.payload', `the content is ${CONTENTS.join(', ')}`),
     filters: criteria.map(filterIn),
-    endMs:
-      end === undefined
-        ? Number.POSITIVE_INFINITY
-        : (spanOf(end)?.fromMs ?? refuse('end', 'end is an instant')),
   };
+}
+
+/** The end that a Subscription asks for, if any. @throws FhirError 422 */
+export function requestedEndMs(resource: Resource): number {
+  const end = textOf(resource['end']);
+  if (end === undefined) return Number.POSITIVE_INFINITY;
+  return spanOf(end)?.fromMs ?? refuse('end', 'end is an instant');
 }
 
 const extensionsOf = (element: unknown, name: string): string[] =>

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { isObject } from '#node/records';
 import type { Resource } from '#node/records';
-import { z } from 'zod';
 import { Access } from './access.ts';
 import type { Account } from './account.ts';
 import { parseBody } from './draft.ts';
@@ -13,21 +12,28 @@ import type { Notified } from './notification.ts';
 import type { Reading } from './reading.ts';
 import { searchIn } from './search.ts';
 import type { Shown } from './shown.ts';
-import { planOf } from './subscription.ts';
+import { planOf, requestedEndMs } from './subscription.ts';
 import type { SubscriptionPlan } from './subscription.ts';
+import { readSubscriptions } from './subscription-store.ts';
+import type { Kept, SubscriptionStore } from './subscription-store.ts';
 
 const SUBSCRIPTIONS_MAX = 100;
+const LIFETIME_MS_MAX = 365 * 24 * 60 * 60_000;
 const POLL_MS = 10_000;
 const ANSWER_MS_MAX = 10_000;
 const ANSWER_MS_MAX_AT_END = 2_000;
 /** Of one notification. */
 const EVENTS_MAX = 100;
 
-/** Where subscriptions outlive the process; what they hold is no record, but may be a receiver's password. */
-export interface SubscriptionStore {
-  read(): unknown;
-  write(value: unknown): void;
+/** Knows who is still allowed in. */
+export interface Authority {
+  readonly owner: Access;
+  /** What is left today of access that was granted earlier; undefined when its principal is gone. */
+  remaining(granted: Access): Access | undefined;
 }
+
+/** Why a subscription gets no more notifications. */
+type OffReason = 'ended' | 'subscriber-removed' | 'endpoint-not-allowed';
 
 export interface SubscriptionsInit {
   readonly account: Account;
@@ -36,24 +42,10 @@ export interface SubscriptionsInit {
   readonly origins?: readonly string[] | undefined;
   readonly store?: SubscriptionStore | undefined;
   readonly pollMs?: number | undefined;
+  /** Called once for each subscription that stops without being deleted by a caller. */
+  readonly onOff?: ((id: string, reason: OffReason) => void) | undefined;
   onFailure(error: unknown): void;
 }
-
-/** As it is kept. */
-const keptSchema = z.object({
-  id: z.string(),
-  resource: z.looseObject({ resourceType: z.literal('Subscription') }),
-  base: z.string(),
-  /** Of who subscribed: she is told of nothing that she could not read. */
-  scopes: z.string(),
-  patient: z.string().optional(),
-  sinceMs: z.number(),
-  /** Block time up to which she was told of a patient. */
-  told: z.record(z.string(), z.number()),
-  count: z.number(),
-  status: z.enum(['requested', 'active', 'error']),
-});
-type Kept = z.infer<typeof keptSchema>;
 
 /** Tells other programs what is new in the records, each thing until it is taken. */
 export class Subscriptions {
@@ -61,6 +53,9 @@ export class Subscriptions {
   readonly #all = new Map<string, Kept>();
   readonly #stopped = new AbortController();
   readonly #cut = new AbortController();
+  /** Subscriptions for which `onOff` was called. */
+  readonly #reported = new WeakSet<Kept>();
+  #authority: Authority | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Block time at which there was nothing more to tell. */
   #seenMs = 0;
@@ -68,20 +63,32 @@ export class Subscriptions {
 
   constructor(init: SubscriptionsInit) {
     this.#init = init;
-    for (const kept of z.array(keptSchema).parse(init.store?.read() ?? [])) this.#all.set(kept.id, kept);
+  }
+
+  /** Loads what was stored and starts delivering. */
+  start(authority: Authority): void {
+    const { store } = this.#init;
+    this.#authority = authority;
+    const stored = store && readSubscriptions(store, authority.owner.principal, Date.now() + LIFETIME_MS_MAX);
+    for (const kept of stored ?? []) this.#all.set(kept.id, kept);
+    clearTimeout(this.#timer);
     this.#wait();
   }
 
   /** http://hl7.org/fhir/R4/subscription.html: created, read, listed and deleted. @throws FhirError */
   async answer(request: FhirRequest): Promise<FhirAnswer> {
-    const { method, access, path } = request;
+    const { method, access, path, base } = request;
     const [, id, what, ...rest] = path.split('/');
     if (method === 'POST' && id === undefined) return await this.#create(request);
     if (id === undefined) {
       access.require('Subscription', 's');
       const entry = [...this.#all.values()]
-        .filter((kept) => isHers(kept, request))
-        .map((kept) => ({ fullUrl: addressOf(kept), resource: shown(kept), search: { mode: 'match' } }));
+        .filter((kept) => belongsTo(kept, access))
+        .map((kept) => ({
+          fullUrl: addressOf(base, kept),
+          resource: this.#shown(kept),
+          search: { mode: 'match' },
+        }));
       return {
         status: 200,
         resource: { resourceType: 'Bundle', type: 'searchset', total: entry.length, entry },
@@ -89,7 +96,7 @@ export class Subscriptions {
     }
     access.require('Subscription', method === 'DELETE' ? 'd' : 'r');
     const kept = this.#all.get(id);
-    if (kept === undefined || !isHers(kept, request) || rest.length > 0)
+    if (kept === undefined || !belongsTo(kept, access) || rest.length > 0)
       throw new FhirError(404, { code: 'not-found', diagnostics: 'there is no such subscription' });
     if (method === 'DELETE' && what === undefined) {
       this.#all.delete(id);
@@ -101,8 +108,8 @@ export class Subscriptions {
         code: 'not-supported',
         diagnostics: 'a subscription is created, read and deleted',
       });
-    if (what === undefined) return answerWith(shown(kept));
-    const resource = statusOf(notifiedOf(kept), 'query-status');
+    if (what === undefined) return answerWith(this.#shown(kept));
+    const resource = statusOf({ ...notifiedOf(kept), status: this.#statusOf(kept) }, 'query-status');
     const entry = [{ fullUrl: `urn:uuid:${String(resource['id'])}`, resource, search: { mode: 'match' } }];
     return { status: 200, resource: { resourceType: 'Bundle', type: 'searchset', total: 1, entry } };
   }
@@ -111,6 +118,8 @@ export class Subscriptions {
     request.access.require('Subscription', 'c', 'r');
     const resource = { ...parseBody(request.body), resourceType: 'Subscription' as const };
     const plan = planOf(resource, this.#init.origins ?? []);
+    const { principal } = request.access;
+    const endMs = Math.min(requestedEndMs(resource), principal.endMs ?? Date.now() + LIFETIME_MS_MAX);
     if (this.#all.size >= SUBSCRIPTIONS_MAX)
       throw new FhirError(429, {
         code: 'throttled',
@@ -119,10 +128,12 @@ export class Subscriptions {
     const kept: Kept = {
       id: randomUUID(),
       resource,
-      base: request.base,
+      base: request.publicBase,
+      principal,
       scopes: request.access.scopes,
       ...(request.access.patient === undefined ? {} : { patient: request.access.patient }),
       sinceMs: await this.#init.account.ledgerTimeMs(request),
+      endMs,
       told: {},
       count: 0,
       status: 'requested',
@@ -131,7 +142,7 @@ export class Subscriptions {
     kept.status = (await this.#send(kept, plan, [])) ? 'active' : 'error';
     this.#all.set(kept.id, kept);
     this.#keep();
-    return answerWith(shown(kept), 201, { location: addressOf(kept) });
+    return answerWith(this.#shown(kept), 201, { location: addressOf(request.base, kept) });
   }
 
   /** Ends with the process; what was not taken is sent when the next one starts. */
@@ -158,7 +169,7 @@ export class Subscriptions {
   }
 
   async #tellAll(): Promise<void> {
-    const all = [...this.#all.values()];
+    const all = [...this.#all.values()].filter((kept) => this.#review(kept));
     if (all.length === 0) return;
     const headMs = await this.#init.account.ledgerTimeMs({ signal: this.#stopped.signal });
     if (headMs === this.#seenMs && all.every(({ status }) => status === 'active')) return;
@@ -169,14 +180,51 @@ export class Subscriptions {
     }
   }
 
-  async #tell(kept: Kept): Promise<void> {
-    const { account, reading, origins = [] } = this.#init;
-    const plan = planOf(kept.resource, origins);
-    if (Date.now() >= plan.endMs) {
-      this.#all.delete(kept.id);
-      return this.#keep();
+  /** What may be delivered to a subscription now, or why nothing may. */
+  #allowed(kept: Kept): { plan: SubscriptionPlan; access: Access } | OffReason {
+    if (Date.now() >= kept.endMs) return 'ended';
+    const access = this.#authority?.remaining(new Access(kept.scopes, kept.patient, kept.principal));
+    if (!access?.allows('Subscription', 'c')) return 'subscriber-removed';
+    try {
+      return { plan: planOf(kept.resource, this.#init.origins ?? []), access };
+    } catch (error) {
+      if (error instanceof FhirError) return 'endpoint-not-allowed';
+      throw error;
     }
-    const asker = { access: new Access(kept.scopes, kept.patient), signal: this.#stopped.signal };
+  }
+
+  /** Whether a subscription is still on. Reports it if not, and deletes it if it can never resume. */
+  #review(kept: Kept): boolean {
+    const allowed = this.#allowed(kept);
+    if (typeof allowed !== 'string') return true;
+    if (!this.#reported.has(kept)) this.#init.onOff?.(kept.id, allowed);
+    this.#reported.add(kept);
+    if (allowed === 'ended' || kept.principal.kind === 'app') {
+      this.#all.delete(kept.id);
+      this.#keep();
+    }
+    return false;
+  }
+
+  #statusOf(kept: Kept): Notified['status'] {
+    return typeof this.#allowed(kept) === 'string' ? 'off' : kept.status;
+  }
+
+  /** Without the headers: a receiver's password is not for whoever lists subscriptions. */
+  #shown(kept: Kept): Resource {
+    const { id, resource, sinceMs } = kept;
+    const { header: _, ...channel } = isObject(resource['channel']) ? resource['channel'] : {};
+    const meta = { versionId: '1', lastUpdated: new Date(sinceMs).toISOString() };
+    const end = new Date(kept.endMs).toISOString();
+    return { ...resource, id, meta, status: this.#statusOf(kept), end, channel };
+  }
+
+  async #tell(kept: Kept): Promise<void> {
+    const { account, reading } = this.#init;
+    const allowed = this.#allowed(kept);
+    if (typeof allowed === 'string') return;
+    const { plan, access } = allowed;
+    const asker = { access, signal: this.#stopped.signal };
     for (const patient of await account.patients(asker)) {
       const view = await reading.recordOf(asker, patient).catch(unlessRefused);
       // What may be missing now would be older than what was told by then.
@@ -192,7 +240,8 @@ export class Subscriptions {
         .filter(({ updatedMs }) => updatedMs > sinceMs)
         .toSorted((a, b) => a.updatedMs - b.updatedMs);
       for (const some of blocksOf(changed)) {
-        if (this.#stopped.signal.aborted) return;
+        // It can end or be deleted while earlier notifications are on their way.
+        if (this.#stopped.signal.aborted || !this.#all.has(kept.id) || !this.#review(kept)) return;
         const isReported = await reading.report(some, asker).then(() => true, unlessRefused);
         if (isReported !== true) break;
         kept.count += some.length;
@@ -248,18 +297,13 @@ function blocksOf(changed: readonly Shown[]): Shown[][] {
   return parts;
 }
 
-const addressOf = ({ base, id }: Kept): string => `${base}/Subscription/${id}`;
+const addressOf = (base: string, { id }: Kept): string => `${base}/Subscription/${id}`;
 const notifiedOf = (kept: Kept): Notified => ({
-  subscription: addressOf(kept),
+  subscription: addressOf(kept.base, kept),
   status: kept.status,
   count: kept.count,
 });
-const isHers = (kept: Kept, { access }: FhirRequest): boolean =>
-  access.patient === undefined || access.patient === kept.patient;
 
-/** Without the headers: a receiver's password is not for whoever lists subscriptions. */
-function shown({ id, resource, status, sinceMs }: Kept): Resource {
-  const { header: _, ...channel } = isObject(resource['channel']) ? resource['channel'] : {};
-  const meta = { versionId: '1', lastUpdated: new Date(sinceMs).toISOString() };
-  return { ...resource, id, meta, status, channel };
-}
+/** The holder of the server's token manages all subscriptions; everybody else sees only their own. */
+const belongsTo = ({ principal }: Kept, { principal: caller }: Access): boolean =>
+  caller.kind === 'owner' || (caller.kind === principal.kind && caller.id === principal.id);

@@ -12,23 +12,20 @@ export class Tokens<T> {
     this.#lifetimeMs = lifetimeMs;
   }
 
-  get lifetimeSeconds(): number {
-    return this.#lifetimeMs / 1000;
-  }
-
-  issue(value: T): string {
+  /** @param endMs ends the token before its lifetime is over */
+  issue(value: T, endMs?: number): string {
     const token = randomBytes(32).toString('base64url');
-    this.keep(token, value);
+    this.keep(token, value, endMs);
     return token;
   }
 
-  keep(name: string, value: T): void {
+  keep(name: string, value: T, endMs = Number.POSITIVE_INFINITY): void {
     const nowMs = Date.now();
     for (const [old, { untilMs }] of this.#kept) {
       if (untilMs > nowMs && this.#kept.size < TOKENS_MAX) break;
       this.#kept.delete(old);
     }
-    this.#kept.set(name, { value, untilMs: nowMs + this.#lifetimeMs });
+    this.#kept.set(name, { value, untilMs: Math.min(nowMs + this.#lifetimeMs, endMs) });
   }
 
   find(token: string): T | undefined {

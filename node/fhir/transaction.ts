@@ -204,6 +204,7 @@ function callOf(request: FhirRequest, { method, url, ifMatch }: Entry): FhirRequ
     query: new URLSearchParams(query),
     body: new Uint8Array(),
     base: request.base,
+    publicBase: request.publicBase,
     signal: request.signal,
     access: request.access,
     header: (name) => (name === 'if-match' ? ifMatch : undefined),

@@ -8,8 +8,8 @@ import { BundleLinks } from './bundle-links.ts';
 import type { Planned } from './bundle-links.ts';
 import { contentOf } from './draft.ts';
 import type { Draft } from './draft.ts';
-import { canonicalJson } from './exact-json.ts';
-import type { Asker } from './exchange.ts';
+import { canonicalJson, parseExact } from './exact-json.ts';
+import type { Asker, FhirRequest } from './exchange.ts';
 import { FhirError } from './fhir-error.ts';
 import { chosenIdOf } from './marks.ts';
 import { PatientMatching } from './patient-matching.ts';
@@ -17,6 +17,8 @@ import type { Views } from './patient-matching.ts';
 import type { Shown } from './shown.ts';
 
 const ATTEMPTS_MAX = 4;
+
+type Bases = Pick<FhirRequest, 'base' | 'publicBase'>;
 
 export interface Written {
   readonly shown: Shown;
@@ -34,14 +36,13 @@ export class Writing {
 
   /**
    * Writes all of these; up to 64 of one patient stand in the record together or not at all.
-   * @param base what this server's addresses begin with
    * @returns what each became, in their order
    * @throws FhirError that names the element, ClientError. What was written before stays, and is known when it comes again.
    */
-  async write(drafts: readonly Draft[], base: string, options: Asker): Promise<Written[]> {
-    const { people, matching, own } = await this.#people(drafts, base, options);
+  async write(drafts: readonly Draft[], options: Asker & Bases): Promise<Written[]> {
+    const { people, matching, own } = await this.#people(drafts, options.base, options);
     const bundle = new BundleLinks(drafts, matching, options.access.patient ?? own);
-    const plans = drafts.map((draft) => bundle.plansOf(draft));
+    const plans = drafts.map((draft) => bundle.plansOf(draft).map((one) => withoutToken(one, options)));
     const touched = [...new Set(plans.flat().map(({ patient }) => patient))];
     const before = await this.#account.views(touched, 'all', options);
     const planned = plans.map((group) => group.map((one) => afterDeletion(one, before)));
@@ -121,6 +122,13 @@ export class Writing {
       }
     }
   }
+}
+
+/** A caller copies links from its answers into resources, such as an attachment's `url`. Its token must not be stored. */
+function withoutToken(planned: Planned, { base, publicBase }: Bases): Planned {
+  if (base === publicBase) return planned;
+  const text = JSON.stringify(planned.resource).replaceAll(base, () => publicBase);
+  return { ...planned, resource: parseExact(text) as Resource };
 }
 
 function placeOf({ patient, resource, replaces }: Planned, views: Views): Shown | undefined {

@@ -106,6 +106,7 @@ export function callerOf(router: Router, patient?: string): Door['call'] {
         typeof body === 'string' ? body : body === undefined ? '' : JSON.stringify(body),
       ),
       base: 'http://fhir.test/fhir',
+      publicBase: 'http://fhir.test/fhir',
       signal: new AbortController().signal,
       access: new Access(scopes, patient),
       header: (name) => headers[name],

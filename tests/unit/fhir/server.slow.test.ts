@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { createLocalJWKSet, exportJWK, generateKeyPair, jwtVerify, SignJWT } from 'jose';
 import type { JSONWebKeySet } from 'jose';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { jsonOfXml } from '#node/records';
 import { FhirServer, parseClients } from '#node/fhir';
+import { until } from '../../until.ts';
 import { openDoor, recordOf } from './door.ts';
 import type { Door, SeenBundle } from './door.ts';
 
@@ -69,6 +70,34 @@ describe('the FHIR door over HTTP', () => {
     const found = (await (await fetch(`${base}/Patient`)).json()) as SeenBundle;
     expect(found.entry?.[0]?.fullUrl).toBe(`${base}/Patient/${door?.patient}`);
     expect((await fetch(`${origin}/${TOKEN.replace('a', 'b')}/fhir/metadata`)).status).toBe(401);
+  });
+
+  it('keeps a token in the address out of records, summaries and exports', async () => {
+    const base = `${origin}/${TOKEN}/fhir`;
+    const body = JSON.stringify({
+      resourceType: 'DocumentReference',
+      status: 'current',
+      subject: { reference: `${base}/Patient/${door?.patient}` },
+      content: [{ attachment: { url: `${base}/Binary/scan` } }],
+    });
+    const created = await fetch(`${base}/DocumentReference`, { method: 'POST', body });
+    expect(created.headers.get('location')).toContain(base);
+    expect((await fetch(`${base}/DocumentReference`, { method: 'POST', body })).status).toBe(200);
+    const started = await fetch(`${base}/$export`, { headers: { prefer: 'respond-async' } });
+    const job = started.headers.get('content-location')!.replace(base, '/fhir');
+    await until(async () => expect((await call(job, { method: 'HEAD' })).status).toBe(200));
+    for (const answer of [
+      await call('/fhir/DocumentReference'),
+      await call(job),
+      await fetch(`${base}/Patient/${door?.patient}/$summary`),
+    ]) {
+      const text = await answer.text();
+      expect([answer.status, text.includes(`${origin}/fhir/`), text.includes(TOKEN)]).toEqual([
+        200,
+        true,
+        false,
+      ]);
+    }
   });
 
   it('answers as FHIR JSON, to pages of other origins too, and HEAD without a body', async () => {
@@ -152,6 +181,7 @@ interface TokenAnswer {
   readonly id_token: string;
   readonly access_token: string;
   readonly refresh_token: string;
+  readonly expires_in: number;
   readonly scope: string;
   readonly patient: string;
   readonly error: string;
@@ -322,6 +352,28 @@ describe('programs with tokens of their own', () => {
       const { access_token: token } = (await renewed.json()) as TokenAnswer;
       expect(await statusOf(token, `Observation?patient=${door?.patient}`)).toBe(200);
       expect(await statusOf(token, `Patient/${door?.patient}`)).toBe(403);
+    });
+
+    it.each([
+      ['online_access', 12],
+      ['offline_access', 30 * 24],
+    ])('loses %s after %i hours, however often it renews', async (access, hours) => {
+      const startMs = Date.now();
+      vi.useFakeTimers({ toFake: ['Date'], now: startMs });
+      onTestFinished(() => void vi.useRealTimers());
+      const allowed = await form(question({ scope: `user/Observation.rs ${access}` }), { token: TOKEN });
+      let held = (await (await exchange(codeOf(allowed))).json()) as TokenAnswer;
+      const renewAt = async (hour: number): Promise<TokenAnswer> => {
+        vi.setSystemTime(startMs + hour * 3_600_000);
+        const fields = { grant_type: 'refresh_token', refresh_token: held.refresh_token };
+        return (await (await form('/fhir/auth/token', fields)).json()) as TokenAnswer;
+      };
+      for (let hour = 11; hour < hours; hour += 11) held = await renewAt(hour);
+      held = await renewAt(hours - 0.25);
+      expect(held.expires_in).toBe(15 * 60);
+      expect(await statusOf(held.access_token, 'Subscription')).toBe(403);
+      expect(await renewAt(hours)).toMatchObject({ error: 'invalid_grant' });
+      expect(await statusOf(held.access_token, 'Subscription')).toBe(401);
     });
 
     it('gets nothing for a code that it did not ask for, or used', async () => {
