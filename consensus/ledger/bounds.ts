@@ -57,6 +57,14 @@ export const COVER_LIFETIME_MS_MAX = 92 * 24 * 3_600_000;
 export const GUARDIANS_MAX = 16;
 /** A guardianship is decided anew at least every two years, so that its end tells no birthday. */
 export const GUARDIANSHIP_LIFETIME_MS_MAX = 2 * 366 * 24 * 3_600_000;
+/** How long a guardianship that nobody accepted, or a requested erasure, waits for objections, in block time. */
+export const OBJECTION_WINDOW_MS = 7 * 24 * 3_600_000;
+/** An erasure request lapses this long after it was made. */
+export const ERASURE_REQUEST_LIFETIME_MS = 37 * 24 * 3_600_000;
+/** Open erasure requests for one patient. */
+export const ERASURE_REQUESTS_MAX = 16;
+/** How long a doctor whom administrators took off a patient's care can still object on her behalf. */
+export const DISMISSED_STANDING_MS = 92 * 24 * 3_600_000;
 /** An emergency request that was not countersigned within this time is void. */
 export const COUNTERSIGN_WINDOW_MS = 3_600_000;
 /** Reviews of one emergency, those of institutions and those of the patient's side. */

@@ -10,9 +10,10 @@ import { COVER_RULES } from './rules/cover.ts';
 import { DASHBOARD_RULES } from './rules/dashboard.ts';
 import { DEVICE_RULES } from './rules/device.ts';
 import { EMERGENCY_RULES } from './rules/emergency.ts';
+import { ERASURE_RULES } from './rules/erasure.ts';
 import { EVIDENCE_RULES } from './rules/evidence.ts';
 import { GRANT_RULES } from './rules/grant.ts';
-import { GUARDIANSHIP_RULES } from './rules/guardianship.ts';
+import { GUARDIANSHIP_RULES, requireGuardianIsReader } from './rules/guardianship.ts';
 import { IDENTITY_RULES } from './rules/identity.ts';
 import { KEY_CHANGE_RULES } from './rules/key-change.ts';
 import { KEYRING_RULES } from './rules/keyring.ts';
@@ -25,7 +26,7 @@ import { RESHARING_RULES } from './rules/resharing.ts';
 import { VERSION_RULES } from './rules/rule-versions.ts';
 import { append, Refused } from './rules/rule.ts';
 import type { BlockContext, Outcome, Rule, Run } from './rules/rule.ts';
-import { KINDS, readInstitution, readNonce, readPerson, rulesAt, STATE } from './schema/index.ts';
+import { KINDS, readInstitution, readNonce, readPerson, RULES, rulesAt, STATE } from './schema/index.ts';
 import type { Get, Person, TransactionKind } from './schema/index.ts';
 import type { DecodedTransaction, Transaction, TransactionOf } from './transaction.ts';
 import { verifyTransaction } from './verify.ts';
@@ -51,6 +52,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...DASHBOARD_RULES,
   ...DEVICE_RULES,
   ...EMERGENCY_RULES,
+  ...ERASURE_RULES,
   ...EVIDENCE_RULES,
   ...GRANT_RULES,
   ...GUARDIANSHIP_RULES,
@@ -98,7 +100,7 @@ export function judge(
   const state = new Overlay(below);
   try {
     const rules = rulesAt(below, context.height);
-    const outcome = applyRule({ backend, context, rules, hash, sender, state }, transaction);
+    const outcome = applyRule({ backend, context, rules, hash, sender, state }, below, transaction);
     return { ok: true, state, outcome };
   } catch (error) {
     if (error instanceof Refused) return refusal(error.code, error.facts);
@@ -108,10 +110,15 @@ export function judge(
 
 function applyRule<K extends TransactionKind>(
   run: Run,
+  below: Get,
   transaction: TransactionOf<K> & { kind: K },
 ): Outcome {
   const rule: Rule<K> = RULE_OF[transaction.kind];
-  return rule(run, transaction);
+  const outcome = rule(run, transaction);
+  // Judged on the state before the rule's writes, so that no transaction can qualify its own sender.
+  if (run.sender.role === 'patient' && outcome.patient && !equalBytes(outcome.patient, run.sender.id))
+    requireGuardianIsReader({ ...run, state: new Overlay(below) }, transaction.kind, outcome.patient);
+  return outcome;
 }
 
 /** The checks that every kind shares, the cheap ones first. Gives the sender. */
@@ -138,8 +145,9 @@ function admit(
   if (fault !== undefined) return fault;
   if (nonce > expected) return refusal('nonce-ahead', { expected, given: nonce });
   if (kind === 'person.register') return known === undefined ? sender : refusal('already-registered');
-  if (sender.status !== 'active') return refusal('sender-not-active', { status: sender.status });
-  const { by, since = 1 } = KINDS[kind];
+  const { by, since = 1, objection = false } = KINDS[kind];
+  const isHeard = objection && sender.status === 'suspended' && rulesAt(get, height) >= RULES.objections;
+  if (sender.status !== 'active' && !isHeard) return refusal('sender-not-active', { status: sender.status });
   if (!by.includes(sender.role)) return refusal('role-not-allowed', { role: sender.role, kind });
   // Staff act for their institution; a patient, and her devices, are nobody's.
   const isStaff = sender.role !== 'patient' && sender.role !== 'device';

@@ -7,6 +7,7 @@ export { checkEvidence, decodeNodeEvidence, encodeNodeEvidence, faultOf } from '
 export type { EvidenceOfBlock, NodeEvidence } from './block-evidence.ts';
 export * from './bounds.ts';
 export { hasBoxSince, inChargeKeys, inChargeOf, needsGift, readerKeys, wasGivenKeys } from './readers.ts';
+export { objectorKeys, objectorsOf } from './objectors.ts';
 export { readRecoverable } from './recovery-phase.ts';
 export type { Recoverable } from './recovery-phase.ts';
 export { emergencyPhase, isServed, readReleasable, verdictOf } from './emergency-phase.ts';

@@ -7,6 +7,7 @@
  */
 import { equalBytes } from '#crypto';
 import {
+  guardianKeys,
   KEYRING_PLACES,
   readAssignment,
   readCovers,
@@ -24,7 +25,7 @@ import type { Get } from './schema/index.ts';
 /** The state keys that `inChargeOf` reads. */
 export const inChargeKeys = (patient: Uint8Array): Uint8Array[] => [
   stateKeys.custodians(patient),
-  stateKeys.guardians(patient),
+  ...guardianKeys(patient),
   stateKeys.covers(patient),
 ];
 

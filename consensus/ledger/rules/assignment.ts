@@ -1,9 +1,18 @@
 import { equalBytes } from '#crypto';
-import { CUSTODIANS_MAX } from '../bounds.ts';
+import { CUSTODIANS_MAX, DISMISSED_STANDING_MS } from '../bounds.ts';
 import type { Overlay } from '../overlay.ts';
-import { readAssignment, readCustodians, readPerson, STATE } from '../schema/index.ts';
+import { readAssignment, readCustodians, readDismissed, readPerson, RULES, STATE } from '../schema/index.ts';
 import type { Assignment, AssignmentBody } from '../schema/index.ts';
-import { append, refuse, require, requireDoctor, requirePatient, requirePatientOrGuardian } from './rule.ts';
+import {
+  append,
+  isReader,
+  isReaderSince,
+  refuse,
+  require,
+  requireDoctor,
+  requirePatient,
+  requirePatientOrGuardian,
+} from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
 
 function putAssignment(state: Overlay, assignment: Assignment): void {
@@ -88,11 +97,26 @@ const endAssignment: Rule<'assignment.end'> = (run, { body }) => {
   } else {
     requirePatientOrGuardian(run, body.patient);
   }
+  if (run.rules >= RULES.objections) noteDismissal(run, assignment);
   putAssignment(state, { ...assignment, status: 'ended', changedHeight: context.height });
   const left = readCustodians(state.get, body.patient).filter((id) => !equalBytes(id, body.doctor));
   putCustodians(state, body.patient, left);
   return outcome(body);
 };
+
+/** A reader whom no reader sent away keeps the right to object for a while, see `readDismissed`. */
+function noteDismissal(run: Run, { patient, doctor, status, changedHeight }: Assignment): void {
+  const { state, sender, context } = run;
+  if (status !== 'active') return;
+  const isImposed = !equalBytes(sender.id, doctor) && !isReaderSince(run, patient, changedHeight);
+  const known = readDismissed(state.get, patient, context.timeMs);
+  const doctors = known.filter((one) => !equalBytes(one.doctor, doctor));
+  if (isImposed) {
+    if (!isReader(run, patient, doctor) || doctors.length === CUSTODIANS_MAX) return;
+    doctors.push({ doctor, untilMs: context.timeMs + DISMISSED_STANDING_MS });
+  } else if (doctors.length === known.length) return;
+  STATE.dismissed.write(state, patient, { doctors });
+}
 
 function assignmentIn({ state }: Run, body: AssignmentBody, statuses: Assignment['status'][]): Assignment {
   const assignment = readAssignment(state.get, body.patient, body.doctor);

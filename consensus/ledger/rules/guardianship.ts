@@ -1,9 +1,50 @@
 import { equalBytes, toHex } from '#crypto';
-import { GUARDIANS_MAX, GUARDIANSHIP_LIFETIME_MS_MAX } from '../bounds.ts';
-import { readGuardianships, readPerson, STATE } from '../schema/index.ts';
-import type { GuardianBody, Guardianship, Person } from '../schema/index.ts';
-import { append, isInOffice, refuse, require, requirePatient } from './rule.ts';
+import { GUARDIANS_MAX, GUARDIANSHIP_LIFETIME_MS_MAX, OBJECTION_WINDOW_MS } from '../bounds.ts';
+import {
+  readGuardians,
+  readGuardianships,
+  readGuardianshipsAt,
+  readPerson,
+  readRecovery,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
+import type { GuardianBody, Guardianship, GuardianshipAt, Person, TransactionKind } from '../schema/index.ts';
+import { cancelRequestsOf } from './erasure.ts';
+import {
+  append,
+  includesId,
+  isInOffice,
+  isTrustedDoctor,
+  objectors,
+  refuse,
+  require,
+  requirePatient,
+  requireReader,
+} from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
+
+/** What a guardian may send before he is a reader: requests, objections, and erasures that have waited. */
+const OPEN_TO_ANY_GUARDIAN: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+  'assignment.request',
+  'access.report',
+  'recovery.veto',
+  'guardianship.end',
+  'erasure.request',
+  'erasure.cancel',
+  'record.erase',
+  'person.erase',
+]);
+
+/**
+ * Administrators alone can make a guardian, so he changes nothing for the patient until a reader has given him her keys.
+ * Checked for every kind, after its rule has said which patient it concerns. @throws Refused
+ */
+export function requireGuardianIsReader(run: Run, kind: TransactionKind, patient: Uint8Array): void {
+  const { state, sender, context } = run;
+  if (run.rules < RULES.objections || OPEN_TO_ANY_GUARDIAN.has(kind)) return;
+  if (includesId(readGuardians(state.get, patient, context.timeMs), sender.id)) requireReader(run, patient);
+}
 
 /**
  * Proposed by an administrator of the patient's home, for minors and in incapacity. A guardian is a person who is
@@ -30,11 +71,12 @@ const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
     confirmedBy: null,
     changedHeight: context.height,
   });
+  if (known !== undefined && run.rules >= RULES.objections) putStart(run, body, undefined);
   if (known === undefined) append(state, 'wards-of', body.guardian, body.patient);
-  return outcome(body);
+  return outcome(run, body);
 };
 
-/** The second administrator: from now on the guardian acts for the patient. */
+/** The second administrator. From `RULES.objections` on this opens the window for objections; before, it was the start. */
 const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
   const { sender, context } = run;
   patientOfOwnInstitution(run, body.patient);
@@ -50,23 +92,59 @@ const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
     confirmedBy: sender.id,
     changedHeight: context.height,
   });
-  return outcome(body);
+  if (run.rules >= RULES.objections)
+    putStart(run, body, { fromMs: context.timeMs + OBJECTION_WINDOW_MS, agreedBy: null });
+  return outcome(run, body);
 };
 
-/** By the guardian or one administrator of the home; by the patient while it is only proposed. */
+/** By the patient or an assigned doctor, as a reader: the guardianship starts at once, if it has not started yet. */
+const acceptGuardianship: Rule<'guardianship.accept'> = (run, { body }) => {
+  const { state, sender, context } = run;
+  const guardian = requireGuardian(run, body);
+  requireReader(run, body.patient);
+  require(equalBytes(sender.id, body.patient) || isTrustedDoctor(run, body.patient), 'not-permitted');
+  const { status, untilMs, changedHeight, fromMs, agreedBy } = guardianshipNow(run, body);
+  const isOpen = (status === 'waiting' || status === 'active') && agreedBy === null;
+  require(isOpen && changedHeight === body.confirmedHeight, 'wrong-status', { status });
+  require(context.timeMs < untilMs, 'expiry-wrong', { after: context.timeMs });
+  require(equalBytes(guardian.keys.sign, body.guardianKey), 'keys-invalid');
+  // The account could change hands between this consent and the keys that follow it.
+  require(readRecovery(state.get, guardian.id)?.status !== 'open', 'recovery-open');
+  putStart(run, body, { fromMs: Math.min(fromMs, context.timeMs), agreedBy: sender.id });
+  return outcome(run, body);
+};
+
+/** By one administrator of the home, by the guardian, or by somebody on the patient's side whom `mayObject` allows. */
 const endGuardianship: Rule<'guardianship.end'> = (run, { body }) => {
   const { sender, context } = run;
+  const hasObjections = run.rules >= RULES.objections;
+  require(hasObjections || sender.role !== 'doctor', 'rules-not-in-force', { since: RULES.objections });
   const guardianship = guardianshipOf(run, body);
   require(guardianship.status !== 'ended', 'wrong-status', { status: guardianship.status });
-  if (sender.role === 'administrator') {
-    patientOfOwnInstitution(run, body.patient);
+  if (sender.role === 'administrator' || equalBytes(sender.id, body.guardian)) {
+    require(sender.status === 'active', 'sender-not-active', { status: sender.status });
+    if (sender.role === 'administrator') patientOfOwnInstitution(run, body.patient);
+  } else if (hasObjections) {
+    require(mayObject(run, body.patient, guardianshipNow(run, body)), 'not-permitted');
   } else {
-    const objects = equalBytes(sender.id, body.patient) && guardianship.status === 'proposed';
-    require(objects || equalBytes(sender.id, body.guardian), 'not-permitted');
+    require(equalBytes(sender.id, body.patient) && guardianship.status === 'proposed', 'not-permitted');
   }
   put(run, body, { ...guardianship, status: 'ended', changedHeight: context.height });
-  return outcome(body);
+  if (hasObjections) cancelRequestsOf(run, body.patient, body.guardian);
+  return outcome(run, body);
 };
+
+/**
+ * Before the start, every objector may. Afterwards the patient may unless a doctor vouched for it, and her doctors may
+ * unless she accepted it. A suspended patient's key may be stolen, so it does not undo what she accepted.
+ */
+function mayObject(run: Run, patient: Uint8Array, { status, agreedBy }: GuardianshipAt): boolean {
+  const { sender } = run;
+  if (status !== 'active') return includesId(objectors(run, patient), sender.id);
+  const isHerChoice = agreedBy !== null && equalBytes(agreedBy, patient);
+  if (!equalBytes(sender.id, patient)) return !isHerChoice && isTrustedDoctor(run, patient);
+  return agreedBy === null || (isHerChoice && sender.status === 'active');
+}
 
 /** A patient of the sender's own institution, active or not: a suspended ward can lose a guardian too. */
 function patientOfOwnInstitution({ state, sender }: Run, id: Uint8Array): Person {
@@ -77,21 +155,36 @@ function patientOfOwnInstitution({ state, sender }: Run, id: Uint8Array): Person
   return patient;
 }
 
-function requireGuardian(run: Run, { patient, guardian }: GuardianBody): void {
+function requireGuardian(run: Run, { patient, guardian }: GuardianBody): Person {
   requirePatient(run, patient);
   const person = readPerson(run.state.get, guardian);
   if (person === undefined) refuse('person-unknown', { person: toHex(guardian) });
   const isAllowed = person.role === 'patient' && !equalBytes(patient, guardian);
   require(isAllowed, 'guardian-not-allowed', { role: person.role });
   require(person.status === 'active', 'person-not-active', { status: person.status });
+  return person;
 }
 
-function guardianshipOf({ state }: Run, body: GuardianBody): Guardianship {
-  const found = readGuardianships(state.get, body.patient).find(({ guardian }) =>
-    equalBytes(guardian, body.guardian),
-  );
-  if (found === undefined) refuse('guardianship-unknown');
-  return found;
+const guardianshipOf = ({ state }: Run, body: GuardianBody): Guardianship =>
+  ofGuardian(readGuardianships(state.get, body.patient), body);
+
+const guardianshipNow = ({ state, context }: Run, body: GuardianBody): GuardianshipAt =>
+  ofGuardian(readGuardianshipsAt(state.get, body.patient, context.timeMs), body);
+
+function ofGuardian<T extends { guardian: Uint8Array }>(all: T[], body: GuardianBody): T {
+  return all.find(({ guardian }) => equalBytes(guardian, body.guardian)) ?? refuse('guardianship-unknown');
+}
+
+function putStart(
+  { state }: Run,
+  { patient, guardian }: GuardianBody,
+  start: Pick<GuardianshipAt, 'fromMs' | 'agreedBy'> | undefined,
+): void {
+  const known = STATE.guardianStarts.read(state.get, patient)?.starts ?? [];
+  const others = known.filter((one) => !equalBytes(one.guardian, guardian));
+  STATE.guardianStarts.write(state, patient, {
+    starts: start ? [...others, { guardian, ...start }] : others,
+  });
 }
 
 function put({ state }: Run, body: GuardianBody, guardianship: Guardianship): void {
@@ -102,12 +195,13 @@ function put({ state }: Run, body: GuardianBody, guardianship: Guardianship): vo
   STATE.guardians.write(state, body.patient, { guardianships });
 }
 
-function outcome({ patient, guardian }: GuardianBody): Outcome {
-  return { patient, persons: [patient, guardian], audit: { subject: guardian } };
+function outcome(run: Run, { patient, guardian }: GuardianBody): Outcome {
+  return { patient, persons: [guardian, ...objectors(run, patient)], audit: { subject: guardian } };
 }
 
 export const GUARDIANSHIP_RULES = {
   'guardianship.create': createGuardianship,
   'guardianship.confirm': confirmGuardianship,
+  'guardianship.accept': acceptGuardianship,
   'guardianship.end': endGuardianship,
 };

@@ -8,12 +8,21 @@ import {
   readPerson,
   readRecoveredHeight,
   readRecovery,
+  readRecoveryDispute,
   RULES,
   STATE,
 } from '../schema/index.ts';
 import type { Person, Recovery } from '../schema/index.ts';
 import { putPerson } from './person.ts';
-import { includesId, isInOffice, isPatientOrGuardian, refuse, require } from './rule.ts';
+import {
+  includesId,
+  isInOffice,
+  isPatientOrGuardian,
+  isTrustedDoctor,
+  objectors,
+  refuse,
+  require,
+} from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
 
 /**
@@ -60,17 +69,41 @@ const startRecovery: Rule<'recovery.start'> = (run, { body }) => {
   return outcome(run, person);
 };
 
-/** The person herself, her guardian, a doctor in charge of her, or any administrator of the home; until it is finished. */
+/**
+ * The person herself, her guardian, a doctor in charge of her, or any administrator of the home; until it is finished.
+ * A suspended or dismissed objector may be a thief, or may have been silenced on purpose. That objection does not close
+ * the recovery but holds it until somebody independent decides.
+ */
 const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
   const { state, sender } = run;
   const person = personOf(run, body.person);
   const recovery = openRecoveryOf(run, person);
-  const mayObject =
+  const mayVeto =
     isPatientOrGuardian(run, person.id, sender.id) ||
     includesId(readCustodians(state.get, person.id), sender.id) ||
     (sender.role === 'administrator' && equalBytes(sender.home, person.home));
-  require(mayObject, 'not-permitted');
-  close(run, recovery, 'vetoed');
+  if (mayVeto && sender.status === 'active') {
+    close(run, recovery, 'vetoed');
+    return outcome(run, person);
+  }
+  require(run.rules >= RULES.objections && includesId(objectors(run, person.id), sender.id), 'not-permitted');
+  const dispute = readRecoveryDispute(state.get, person.id);
+  require(dispute === undefined, 'wrong-status', { status: dispute?.endorsedBy ? 'endorsed' : 'disputed' });
+  STATE.recoveryDispute.write(state, person.id, { by: sender.id, endorsedBy: null });
+  return outcome(run, person);
+};
+
+/** By an assigned doctor who is a reader, or by an administrator of another institution. It gives nobody any keys. */
+const endorseRecovery: Rule<'recovery.endorse'> = (run, { body }) => {
+  const { state, sender } = run;
+  const person = personOf(run, body.person);
+  const recovery = openRecoveryOf(run, person);
+  if (sender.role === 'administrator') require(!equalBytes(sender.home, person.home), 'own-case');
+  else require(isTrustedDoctor(run, person.id), 'not-permitted');
+  require(equalBytes(recovery.keys.sign, body.key), 'keys-invalid');
+  const dispute = readRecoveryDispute(state.get, person.id);
+  require(dispute?.endorsedBy === null, 'wrong-status', { status: dispute ? 'endorsed' : 'open' });
+  STATE.recoveryDispute.write(state, person.id, { ...dispute, endorsedBy: sender.id });
   return outcome(run, person);
 };
 
@@ -85,6 +118,7 @@ const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
   require(isInOffice(run, recovery.startedBy), 'person-not-active');
   const { finishFromMs } = recovery;
   require(context.timeMs >= finishFromMs, 'window-open', { finishFromMs });
+  require(readRecoveryDispute(run.state.get, person.id)?.endorsedBy !== null, 'recovery-disputed');
   requireFreshKeys(run, person, recovery.keys);
   if (run.rules >= RULES.readers) {
     const previous = readRecoveredHeight(run.state.get, person.id);
@@ -136,6 +170,7 @@ function putRecovery({ state }: Run, recovery: Recovery): void {
 
 function close(run: Run, recovery: Recovery, status: 'vetoed' | 'finished'): void {
   putRecovery(run, { ...recovery, status, decidedBy: run.sender.id });
+  if (run.rules >= RULES.objections) run.state.remove(STATE.recoveryDispute.key(recovery.person));
 }
 
 /** No way back to keys that may be in other hands, and none to those of somebody else. */
@@ -156,11 +191,11 @@ function replaceKeys({ state, context }: Run, person: Person, keys: PublicKeys):
   putPerson(state, { ...person, keys });
 }
 
-function outcome({ state }: Run, person: Person): Outcome {
+function outcome(run: Run, person: Person): Outcome {
   const isPatient = person.role === 'patient';
   return {
     patient: isPatient ? person.id : null,
-    persons: [person.id, ...(isPatient ? readCustodians(state.get, person.id) : [])],
+    persons: objectors(run, person.id),
     audit: isPatient ? { subject: person.id } : null,
   };
 }
@@ -169,6 +204,7 @@ export const KEY_CHANGE_RULES = {
   'person.rotate-keys': rotateKeys,
   'recovery.start': startRecovery,
   'recovery.veto': vetoRecovery,
+  'recovery.endorse': endorseRecovery,
   'recovery.finish': finishRecovery,
   'recovery.prove': proveRecovery,
 };

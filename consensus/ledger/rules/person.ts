@@ -1,17 +1,7 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import type { PublicKeys } from '#crypto';
 import { isMemberAt } from '../membership.ts';
-import {
-  allDistinct,
-  append,
-  includesId,
-  isInOffice,
-  refuse,
-  require,
-  requirePatient,
-  requirePatientOrGuardian,
-  takeOut,
-} from './rule.ts';
+import { allDistinct, append, includesId, isInOffice, objectors, refuse, require, takeOut } from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
 import { approvalsNeeded } from '../approvals.ts';
 import type { Overlay } from '../overlay.ts';
@@ -88,21 +78,7 @@ const refusePerson: Rule<'person.refuse'> = (run, { body }) => {
 /** One administrator is enough to take rights away. */
 const suspend: Rule<'person.suspend'> = (run, { body }) => {
   const person = personOfOwnInstitution(run, body, ['active']);
-  return decide(run, person, body, 'suspended', []);
-};
-
-/**
- * A patient who leaves for good, by herself or a guardian. What is left of her here are pseudonyms, links and hashes;
- * nodes delete all that these name, her records included, whether each was erased by itself before or not.
- */
-const erasePerson: Rule<'person.erase'> = (run, { body }) => {
-  const patient = requirePatient(run, body.patient);
-  requirePatientOrGuardian(run, body.patient);
-  const { state } = run;
-  dropIdentifiers(state, patient);
-  state.remove(STATE.move.key(patient.id));
-  putPerson(state, { ...patient, status: 'revoked', decidedHeight: run.context.height });
-  return { patient: patient.id, audit: {} };
+  return { ...decide(run, person, body, 'suspended', []), persons: objectors(run, person.id) };
 };
 
 /** The tags of her identity at her home leave the state. */
@@ -176,5 +152,4 @@ export const PERSON_RULES = {
   'person.refuse': refusePerson,
   'person.suspend': suspend,
   'person.reinstate': reinstate,
-  'person.erase': erasePerson,
 };

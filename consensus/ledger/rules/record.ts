@@ -16,13 +16,12 @@ import {
 import type { AnchorBody, RecordEntry } from '../schema/index.ts';
 import { settleProvisional } from './provisional.ts';
 import {
-  allDistinct,
   includesId,
+  isReaderSince,
   refuse,
   require,
   requirePatient,
   requirePatientOrCustodian,
-  requirePatientOrGuardian,
 } from './rule.ts';
 import type { Rule, Run } from './rule.ts';
 
@@ -85,31 +84,6 @@ function noteShortTags({ rules, state, sender, context }: Run, { patient, record
 
 const isShort = (tag: Uint8Array): boolean => tag.length === SHORT_TAG_BYTES;
 
-/**
- * A tombstone. The entry stays, so that lanes, versions and proofs of searches stay whole; what it names is deleted
- * by every node and never served again.
- */
-const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
-  const { state, context } = run;
-  requirePatient(run, body.patient);
-  requirePatientOrGuardian(run, body.patient);
-  require(allDistinct(body.records), 'duplicate', { field: 'records' });
-  const found = body.records.map((id) => {
-    const record = readRecord(state.get, id);
-    if (record === undefined) refuse('record-unknown', { record: toHex(id) });
-    require(equalBytes(record.patient, body.patient), 'other-patient', { record: toHex(id) });
-    requireNotErased(record);
-    return record;
-  });
-  for (const record of found)
-    STATE.record.write(state, record.id, { ...record, erasedHeight: context.height });
-  return {
-    patient: body.patient,
-    persons: found.map(({ writer }) => writer),
-    audit: { records: body.records },
-  };
-};
-
 /** @throws Refused */
 export function requireNotErased({ id, erasedHeight }: RecordEntry): void {
   require(erasedHeight === null, 'record-erased', { record: toHex(id), height: erasedHeight });
@@ -124,16 +98,17 @@ function addWriter({ state, sender }: Run, patient: Uint8Array): void {
 
 /** Gives the id. */
 function anchor(
-  { state, sender, context }: Run,
+  run: Run,
   patient: Uint8Array,
   record: ReturnType<typeof anchoredIn>[number],
   expected: number,
 ): Uint8Array {
+  const { state, sender, context } = run;
   const { recordId, header, sequence, previous, tags } = record;
   require(sequence === expected, 'sequence-wrong', { expected, given: sequence });
   // The facts of a refusal are made only for one: 64 records are 1,000 tags.
   if (readRecord(state.get, recordId) !== undefined) refuse('record-exists', { record: toHex(recordId) });
-  if (previous !== null) amend(state, patient, previous, recordId);
+  if (previous !== null) amend(run, patient, previous, recordId);
   const entry: RecordEntry = {
     id: recordId,
     patient,
@@ -157,16 +132,21 @@ function anchor(
 }
 
 /** Versions form one line: who amends what has been amended meanwhile is told so, and decides again. */
-function amend(state: Run['state'], patient: Uint8Array, previous: Uint8Array, by: Uint8Array): void {
+function amend(run: Run, patient: Uint8Array, previous: Uint8Array, by: Uint8Array): void {
+  const { state, sender } = run;
   const old = readRecord(state.get, previous);
   if (old === undefined) refuse('record-unknown', { record: toHex(previous) });
   require(equalBytes(old.patient, patient), 'other-patient');
   require(old.amendedBy === null, 'previous-amended', { record: toHex(previous) });
   requireNotErased(old);
+  if (run.rules >= RULES.objections) {
+    // A new version hides the old one, so it must come from somebody who can have read it.
+    if (sender.role === 'device') require(equalBytes(old.writer, sender.id), 'not-permitted');
+    else require(isReaderSince(run, patient, old.height), 'not-a-reader');
+  }
   STATE.record.write(state, previous, { ...old, amendedBy: by });
 }
 
 export const RECORD_RULES = {
   'record.anchor': anchorRecords,
-  'record.erase': eraseRecords,
 };

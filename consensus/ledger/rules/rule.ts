@@ -2,6 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import type { Backend } from '#crypto';
 import type { Genesis } from '../genesis.ts';
 import type { Facts, RefusalCode } from '../ledger-error.ts';
+import { objectorsOf } from '../objectors.ts';
 import type { Overlay } from '../overlay.ts';
 import { wasGivenKeys } from '../readers.ts';
 import {
@@ -12,6 +13,8 @@ import {
   readGuardians,
   readItem,
   readPerson,
+  readRecoveredHeight,
+  readRestartHeight,
 } from '../schema/index.ts';
 import type { AuditLine, ListName, Person, TransactionKind } from '../schema/index.ts';
 import type { DecodedTransaction, TransactionOf } from '../transaction.ts';
@@ -166,6 +169,27 @@ export function requireReader(run: Run, patient: Uint8Array): void {
   requirePatientOrCustodian(run, patient);
   require(isReader(run, patient, run.sender.id), 'not-a-reader');
 }
+
+/** True when the sender is an assigned doctor of the patient, active, and a reader. */
+export function isTrustedDoctor(run: Run, patient: Uint8Array): boolean {
+  const { state, sender } = run;
+  const isAssigned = includesId(readCustodians(state.get, patient), sender.id);
+  return sender.status === 'active' && isAssigned && isReader(run, patient, sender.id);
+}
+
+/**
+ * True when the sender is a reader of what was written in the block `height`. A recovered account that started anew is a
+ * reader on its own word, so neither it nor those whom it gave keys have a say over what came before.
+ */
+export function isReaderSince(run: Run, patient: Uint8Array, height: number): boolean {
+  const { get } = run.state;
+  const isUnbroken = readRecoveredHeight(get, patient) === 0 || readRestartHeight(get, patient) <= height;
+  return isUnbroken && isReader(run, patient, run.sender.id);
+}
+
+/** Who can object on a person's behalf in this block, see `objectorsOf`. */
+export const objectors = ({ state, context }: Run, person: Uint8Array): Uint8Array[] =>
+  objectorsOf(state.get, person, context.timeMs);
 
 /** Puts `item` at the end of a counted list and gives its place. */
 export function append(state: Overlay, list: ListName, owner: Uint8Array, item: Uint8Array): number {

@@ -43,7 +43,14 @@ export const ACCOUNT_KINDS = {
   }),
   /** For a person who can not sign any more. */
   'recovery.start': kind({ by: ['administrator'], body: { person: idShape, ...newKeys } }),
-  'recovery.veto': kind({ by: PERSON_ROLES, priority: true, body: { person: idShape } }),
+  'recovery.veto': kind({ by: PERSON_ROLES, priority: true, objection: true, body: { person: idShape } }),
+  /** Somebody independent of the home's administrators lets a disputed recovery go on. */
+  'recovery.endorse': kind({
+    by: ['doctor', 'administrator'],
+    since: RULES.objections,
+    /** `key` is the signing key that the recovery installs. */
+    body: { person: idShape, key: idShape },
+  }),
   'recovery.finish': kind({ by: ['administrator'], body: { person: idShape } }),
   /** The keys from before the latest recovery vouch for the present ones: the same person holds both. */
   'recovery.prove': kind({ by: PERSON_ROLES, since: RULES.readers, body: { signature: signatureShape } }),
@@ -71,6 +78,8 @@ export const ACCOUNT_STATE = {
     /** Who vetoed or finished it. */
     decidedBy: idOrNull,
   }),
+  /** An objection to the open recovery from somebody who cannot veto it outright. It goes when the recovery closes. */
+  recoveryDispute: at<[person: Id]>('recovery-dispute', 1).holds(96, { by: idShape, endorsedBy: idOrNull }),
   /** See `readRecoveredHeight`. `previous` is the value that `recovery.prove` restores. */
   recovered: at<[person: Id]>('recovered', 1).holds(32, { height: heightShape, previous: heightShape }),
   /** A patient's wish to belong to another institution; there is one at a time, and none once that has received her. */
@@ -87,6 +96,7 @@ export type FormerKeys = EntryOf<typeof ACCOUNT_STATE.keyHistory>['former'][numb
 export type Recovery = EntryOf<typeof ACCOUNT_STATE.recovery>;
 export type Move = EntryOf<typeof ACCOUNT_STATE.move>;
 export const readRecovery = ACCOUNT_STATE.recovery.read;
+export const readRecoveryDispute = ACCOUNT_STATE.recoveryDispute.read;
 export const readMove = ACCOUNT_STATE.move.read;
 
 /** Oldest first. */

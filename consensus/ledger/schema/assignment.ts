@@ -1,9 +1,9 @@
 /** Which doctors are in charge of a patient. */
 import { CUSTODIANS_MAX } from '../bounds.ts';
-import { idShape, listShape, oneOf } from '../shape.ts';
+import { idShape, listShape, objectShape, oneOf } from '../shape.ts';
 import { at } from './entry.ts';
 import type { EntryOf, Get } from './entry.ts';
-import { heightShape, SMALL } from './field.ts';
+import { heightShape, SMALL, timeShape } from './field.ts';
 import type { Id } from './field.ts';
 import { kind } from './kind.ts';
 import type { BodyOf } from './kind.ts';
@@ -37,6 +37,10 @@ export const ASSIGNMENT_STATE = {
     height: heightShape,
   }),
   custodians: at<[patient: Id]>('custodians', 1).holds(SMALL, { ids: listShape(idShape, 0, CUSTODIANS_MAX) }),
+  /** See `readDismissed`. */
+  dismissed: at<[patient: Id]>('dismissed', 1).holds(CUSTODIANS_MAX * 80, {
+    doctors: listShape(objectShape({ doctor: idShape, untilMs: timeShape }), 0, CUSTODIANS_MAX),
+  }),
 };
 export type Assignment = EntryOf<typeof ASSIGNMENT_STATE.assignment>;
 export type AssignmentRequest = EntryOf<typeof ASSIGNMENT_STATE.assignmentRequest>;
@@ -46,3 +50,10 @@ export const readAssignmentRequest = ASSIGNMENT_STATE.assignmentRequest.read;
 /** Doctors with an active assignment. */
 export const readCustodians = (get: Get, patient: Id): Id[] =>
   ASSIGNMENT_STATE.custodians.read(get, patient)?.ids ?? [];
+
+/**
+ * Doctors who were readers until administrators, or an account that they recovered, ended the assignment. They can still
+ * object on the patient's behalf at `timeMs`, so that removing them first gains nothing.
+ */
+export const readDismissed = (get: Get, patient: Id, timeMs: number): { doctor: Id; untilMs: number }[] =>
+  (ASSIGNMENT_STATE.dismissed.read(get, patient)?.doctors ?? []).filter(({ untilMs }) => timeMs < untilMs);

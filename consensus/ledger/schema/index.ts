@@ -8,6 +8,7 @@ export * from './assignment.ts';
 export * from './audit.ts';
 export * from './deposit.ts';
 export * from './emergency.ts';
+export * from './erasure.ts';
 export * from './evidence.ts';
 export * from './grant.ts';
 export * from './institution.ts';

@@ -18,6 +18,8 @@ interface Terms {
   readonly by: readonly Role[];
   /** For what takes rights away, and for emergencies: the mempool's own lane, placed first in a block. */
   readonly priority?: true;
+  /** Taken from a suspended sender too, from `RULES.objections` on; its rule says from whom. */
+  readonly objection?: true;
   /** The version of the rules from which on it is taken, when that is not the first. */
   readonly since?: number;
 }

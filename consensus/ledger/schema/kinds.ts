@@ -2,6 +2,7 @@ import { ACCOUNT_KINDS } from './account.ts';
 import { ASSIGNMENT_KINDS } from './assignment.ts';
 import { DEPOSIT_KINDS } from './deposit.ts';
 import { EMERGENCY_KINDS } from './emergency.ts';
+import { ERASURE_KINDS } from './erasure.ts';
 import { EVIDENCE_KINDS } from './evidence.ts';
 import { GRANT_KINDS } from './grant.ts';
 import { INSTITUTION_KINDS } from './institution.ts';
@@ -22,6 +23,7 @@ const DECLARED = {
   ...GRANT_KINDS,
   ...ACCOUNT_KINDS,
   ...STAND_IN_KINDS,
+  ...ERASURE_KINDS,
   ...INSTITUTION_KINDS,
   ...DEPOSIT_KINDS,
   ...EMERGENCY_KINDS,

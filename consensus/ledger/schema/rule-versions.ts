@@ -28,6 +28,8 @@ export const RULES = {
   provisionalRecords: 3,
   /** Only readers seal a patient's keys, and a guardian or a recovered account becomes one only by `keyring.give`. */
   readers: 4,
+  /** A guardianship and a guardian's erasure wait for objections, and a suspension silences nobody's objection. */
+  objections: 4,
   /** A running grant is extended to later key generations by `grant.extend`. */
   runningGrants: 4,
   /** `access.report` is taken for a suspended patient, and as a late report from whoever once held her keys. */

@@ -1,4 +1,5 @@
 /** Who acts in whose place: a doctor's cover, and a patient's guardians. */
+import { equalBytes } from '#crypto';
 import { COVER_DOCTORS_MAX, COVERS_MAX, GUARDIANS_MAX, TIME_MS_MAX } from '../bounds.ts';
 import { idShape, integerShape, listShape, objectShape, oneOf } from '../shape.ts';
 import type { ValueOf } from '../shape.ts';
@@ -8,6 +9,7 @@ import { heightShape, idOrNull, linkOrNull, timeShape } from './field.ts';
 import type { Id } from './field.ts';
 import { itsPatient, kind } from './kind.ts';
 import type { BodyOf } from './kind.ts';
+import { RULES } from './rule-versions.ts';
 
 export const GUARDIANSHIP_STATUSES = ['proposed', 'active', 'ended'] as const;
 
@@ -36,7 +38,23 @@ export const STAND_IN_KINDS = {
     about: itsPatient,
   }),
   'guardianship.confirm': kind({ by: ['administrator'], body: ward }),
-  'guardianship.end': kind({ by: ['patient', 'administrator'], priority: true, body: ward }),
+  /** The patient accepts a confirmed guardianship, or a doctor in charge vouches for it. */
+  'guardianship.accept': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.objections,
+    body: {
+      ...ward,
+      /** The guardian's signing key and the confirming block, so that a consent that was held back fits nothing later. */
+      guardianKey: idShape,
+      confirmedHeight: heightShape,
+    },
+  }),
+  'guardianship.end': kind({
+    by: ['patient', 'doctor', 'administrator'],
+    priority: true,
+    objection: true,
+    body: ward,
+  }),
 };
 export type GuardianBody = BodyOf<(typeof STAND_IN_KINDS)['guardianship.confirm']>;
 
@@ -60,6 +78,14 @@ export const STAND_IN_STATE = {
   guardians: at<[patient: Id]>('guardians', 1).holds(GUARDIANS_MAX * 320, {
     guardianships: listShape(guardianshipShape, 0, GUARDIANS_MAX),
   }),
+  /** When each confirmed guardianship starts, and who agreed to it. One from before `RULES.objections` has no item. */
+  guardianStarts: at<[patient: Id]>('guardian-starts', 1).holds(GUARDIANS_MAX * 128, {
+    starts: listShape(
+      objectShape({ guardian: idShape, fromMs: timeShape, agreedBy: idOrNull }),
+      0,
+      GUARDIANS_MAX,
+    ),
+  }),
 };
 export type Cover = ValueOf<typeof coverShape>;
 export type Guardianship = ValueOf<typeof guardianshipShape>;
@@ -68,13 +94,38 @@ export type Guardianship = ValueOf<typeof guardianshipShape>;
 export const readCovers = (get: Get, patient: Id): Cover[] =>
   STAND_IN_STATE.covers.read(get, patient)?.covers ?? [];
 
-/** Guardianships of a patient, proposed and ended ones too. */
+/** Guardianships of a patient as they are stored, proposed and ended ones too. One that is `active` may still be waiting. */
 export const readGuardianships = (get: Get, patient: Id): Guardianship[] =>
   STAND_IN_STATE.guardians.read(get, patient)?.guardianships ?? [];
 
+/** A guardianship at a point in time. `waiting`: confirmed, and open to objections until `fromMs`. */
+export interface GuardianshipAt extends Omit<Guardianship, 'status'> {
+  readonly status: Guardianship['status'] | 'waiting';
+  readonly fromMs: number;
+  /** The patient who accepted it, or the doctor who vouched for it. */
+  readonly agreedBy: Id | null;
+}
+
+/** The state keys that `readGuardianshipsAt` and `readGuardians` read. */
+export const guardianKeys = (patient: Id): Uint8Array[] => [
+  STAND_IN_STATE.guardians.key(patient),
+  STAND_IN_STATE.guardianStarts.key(patient),
+];
+
+/** Guardianships of a patient at `timeMs` of block time. One that has run out keeps its last status. */
+export function readGuardianshipsAt(get: Get, patient: Id, timeMs: number): GuardianshipAt[] {
+  const starts = STAND_IN_STATE.guardianStarts.read(get, patient)?.starts ?? [];
+  return readGuardianships(get, patient).map((stored) => {
+    const { fromMs = 0, agreedBy = null } =
+      starts.find(({ guardian }) => equalBytes(guardian, stored.guardian)) ?? {};
+    const isWaiting = stored.status === 'active' && agreedBy === null && timeMs < fromMs;
+    return { ...stored, status: isWaiting ? 'waiting' : stored.status, fromMs, agreedBy };
+  });
+}
+
 /** Guardians who act for the patient at `timeMs` of block time. */
 export function readGuardians(get: Get, patient: Id, timeMs: number): Id[] {
-  return readGuardianships(get, patient)
+  return readGuardianshipsAt(get, patient, timeMs)
     .filter(({ status, untilMs }) => status === 'active' && timeMs < untilMs)
     .map(({ guardian }) => guardian);
 }

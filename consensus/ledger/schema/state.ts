@@ -3,6 +3,7 @@ import { ASSIGNMENT_STATE } from './assignment.ts';
 import { AUDIT_STATE } from './audit.ts';
 import { DEPOSIT_STATE } from './deposit.ts';
 import { EMERGENCY_STATE } from './emergency.ts';
+import { ERASURE_STATE } from './erasure.ts';
 import { EVIDENCE_STATE } from './evidence.ts';
 import { GRANT_STATE } from './grant.ts';
 import { INSTITUTION_STATE } from './institution.ts';
@@ -23,6 +24,7 @@ export const STATE = {
   ...GRANT_STATE,
   ...ACCOUNT_STATE,
   ...STAND_IN_STATE,
+  ...ERASURE_STATE,
   ...INSTITUTION_STATE,
   ...DEPOSIT_STATE,
   ...EMERGENCY_STATE,

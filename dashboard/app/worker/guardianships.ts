@@ -1,10 +1,10 @@
 import { toHex } from '#crypto';
-import type { Guardianship } from '#consensus/ledger';
+import type { GuardianshipAt } from '#consensus/ledger';
 import type { CallOptions, PhrClient } from '#node/client';
 import { namesOf } from './directory.ts';
 
 /** `over`: its time is up, and nobody ended it. */
-export type GuardianshipState = Guardianship['status'] | 'over';
+export type GuardianshipState = GuardianshipAt['status'] | 'over';
 
 /** One guardianship, as far as everybody can read it. Ids are hex. */
 export interface GuardianshipLine {
@@ -18,7 +18,7 @@ export interface GuardianshipLine {
 /** Newest change first; `nowMs` is block time. */
 export function linesOf(
   patient: Uint8Array,
-  guardianships: readonly Guardianship[],
+  guardianships: readonly GuardianshipAt[],
   nowMs: number,
 ): GuardianshipLine[] {
   return guardianships

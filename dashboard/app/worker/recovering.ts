@@ -1,6 +1,6 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { readRecovery, stateKeys } from '#consensus/ledger';
-import type { Guardianship } from '#consensus/ledger';
+import type { GuardianshipAt } from '#consensus/ledger';
 import type { CallOptions, PhrClient } from '#node/client';
 import type { Self } from './self.ts';
 
@@ -19,7 +19,7 @@ export async function beingRecovered(
 export async function recoveredWards({ client, patient, options }: Self): Promise<number> {
   const recovered = await beingRecovered(client, await client.guardians.wards(patient, options), options);
   const guardians = await Promise.all([...recovered].map((id) => client.guardians.of(fromHex(id), options)));
-  const isActing = ({ guardian, status, untilMs }: Guardianship): boolean =>
+  const isActing = ({ guardian, status, untilMs }: GuardianshipAt): boolean =>
     equalBytes(guardian, patient) && status === 'active' && Date.now() < untilMs;
   return guardians.filter((all) => all.some(isActing)).length;
 }

@@ -155,6 +155,18 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalCode, Text>> = {
   'too-many-key-changes': ['The maximum number of key changes has been reached.', 'Register again.'],
   'recovery-open': ['A recovery of this person is running.', 'Finish it, or stop it first.'],
   'recovery-unknown': ['No recovery was started for this person.', 'Start one.'],
+  'recovery-disputed': [
+    'A suspended person or a dismissed doctor objected to the recovery.',
+    'Ask a doctor in charge, or an administrator of another institution, to endorse it.',
+  ],
+  'erasure-not-requested': [
+    'There is no open request for this erasure.',
+    'As a guardian or a recovered account, request the erasure and repeat it after seven days.',
+  ],
+  'too-many-erasure-requests': [
+    'The patient has the maximum number of open erasure requests.',
+    'Complete or cancel them first.',
+  ],
   'window-open': ['The person can still object.', 'Finish it when the time in finishFromMs has come.'],
   'too-many-covers': ['The maximum number of doctors already cover for the patient.', 'End a cover first.'],
   'cover-unknown': ['This doctor does not cover for the patient now.', 'Nothing is needed: it may be over.'],

@@ -174,8 +174,20 @@ export class Recoveries {
     return await this.#connection.submission.submit('recovery.start', { person, keys, signature }, options);
   }
 
+  /** Stops a recovery. From a suspended person or a dismissed doctor it only holds the recovery, see `endorse`. */
   async veto(person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('recovery.veto', { person }, options);
+  }
+
+  /**
+   * Lets a disputed recovery go on: by a doctor in charge who has the patient's keys, or by an administrator of another
+   * institution, after checking with the person that the new keys are hers. Pass the recovery that the user was shown.
+   */
+  async endorse(
+    { person, keys }: Pick<Recovery, 'person' | 'keys'>,
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    return await this.#connection.submission.submit('recovery.endorse', { person, key: keys.sign }, options);
   }
 
   /** By a second administrator, once block time has reached `finishFromMs`. */

@@ -18,6 +18,7 @@ import type { CID } from '#crypto';
 import {
   readCovers,
   readCustodians,
+  guardianKeys,
   readGuardians,
   readPerson,
   readSignKeysAt,
@@ -94,7 +95,7 @@ async function readersOf(
   const proven = await state.read(
     [
       stateKeys.custodians(patient.id),
-      stateKeys.guardians(patient.id),
+      ...guardianKeys(patient.id),
       stateKeys.covers(patient.id),
       stateKeys.person(keys.id),
     ],

@@ -1,14 +1,45 @@
 import { equalBytes, toHex } from '#crypto';
+import { readErasureRequests, stateKeys } from '#consensus/ledger';
+import type { ErasureRequest } from '#consensus/ledger';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Submitted } from '../wire/submission.ts';
 
-/** Records that a patient wants gone: the ledger keeps a tombstone, nodes delete what it names. */
+/**
+ * Records that a patient wants gone: the ledger keeps a tombstone, nodes delete what it names. A guardian, and a recovered
+ * account that was not given its keys back, must `request` an erasure seven days ahead; otherwise the ledger refuses it
+ * with `erasure-not-requested` or `window-open`.
+ */
 export class Erasure {
   readonly #connection: Connection;
 
   constructor(connection: Connection) {
     this.#connection = connection;
+  }
+
+  /**
+   * Announces the erasure of up to 64 records, or of the patient's account. This erases nothing: call `erase` or
+   * `erasePerson` after seven days and within thirty more, unless somebody has cancelled it.
+   */
+  async request(
+    patient: Uint8Array,
+    what: readonly Uint8Array[] | 'person',
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const body = { patient, records: what === 'person' ? null : what };
+    return await this.#connection.submission.submit('erasure.request', body, options);
+  }
+
+  /** Open requests about a patient, oldest first (proven). `records` is null for the account. */
+  async requests(patient: Uint8Array, options: CallOptions = {}): Promise<ErasureRequest[]> {
+    const { state, genesis } = this.#connection;
+    const { get, header } = await state.read([stateKeys.erasureRequests(patient)], options);
+    return readErasureRequests(get, patient, header?.time ?? genesis.timeMs);
+  }
+
+  /** Cancels all open requests: by the patient, a guardian or a doctor in charge, also while suspended. */
+  async cancel(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('erasure.cancel', { patient }, options);
   }
 
   /** By the patient or a guardian, up to 64 records at once, all or none. What others have read stays read. */

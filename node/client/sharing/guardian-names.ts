@@ -62,7 +62,7 @@ async function nameOf(profiles: Profiles, person: Person, options: CallOptions):
 /** Who the other one of a guardianship is, for patient and guardian; empty where that was not said. */
 export async function openName(
   connection: Connection,
-  { reason, createdBy }: Guardianship,
+  { reason, createdBy }: Pick<Guardianship, 'reason' | 'createdBy'>,
   options: CallOptions,
 ): Promise<string> {
   if (reason === null) return '';

@@ -1,6 +1,15 @@
 import { equalBytes } from '#crypto';
-import { readCovers, readGuardianships, stateKeys } from '#consensus/ledger';
-import type { Cover, Guardianship } from '#consensus/ledger';
+import {
+  guardianKeys,
+  readCovers,
+  readGuardianshipsAt,
+  readPerson,
+  RULES,
+  rulesAt,
+  stateKeys,
+} from '#consensus/ledger';
+import type { Cover, Guardianship, GuardianshipAt } from '#consensus/ledger';
+import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
@@ -33,23 +42,61 @@ export class Guardians {
   }
 
   /** For the patient the guardian's name, for the guardian the patient's; empty when nobody said it. */
-  async otherName(guardianship: Guardianship, options: CallOptions = {}): Promise<string> {
+  async otherName(
+    guardianship: Pick<Guardianship, 'reason' | 'createdBy'>,
+    options: CallOptions = {},
+  ): Promise<string> {
     return await openName(this.#connection, guardianship, options);
   }
 
+  /** By a second administrator. The guardianship then waits seven days, unless it is accepted or vouched for. */
   async confirm(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const body = { patient, guardian };
     return await this.#connection.submission.submit('guardianship.confirm', body, options);
   }
 
+  /**
+   * By the patient: starts a confirmed guardianship at once and gives the guardian the keys of her whole record. Repeating
+   * it after an interruption only gives the keys again.
+   */
+  async accept(guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.vouch(this.#connection.keys.id, guardian, options);
+  }
+
+  /**
+   * As `accept`, by a doctor in charge for a patient who cannot decide. The doctor must have checked who holds the
+   * guardian's account. The patient cannot end a guardianship that a doctor vouched for.
+   * @throws ClientError `not-found` without a confirmed guardianship
+   */
+  async vouch(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const { state, submission, genesis } = this.#connection;
+    const { get, height, header } = await state.read(
+      [stateKeys.rules(), stateKeys.person(guardian), ...guardianKeys(patient)],
+      options,
+    );
+    const found = readGuardianshipsAt(get, patient, header?.time ?? genesis.timeMs).find((one) =>
+      equalBytes(one.guardian, guardian),
+    );
+    const guardianKey = readPerson(get, guardian)?.keys.sign;
+    if (guardianKey === undefined || (found?.status !== 'waiting' && found?.status !== 'active'))
+      throw new ClientError('not-found', { what: 'guardianship' });
+    if (found.agreedBy === null && rulesAt(get, height + 1) >= RULES.objections) {
+      const body = { patient, guardian, guardianKey, confirmedHeight: found.changedHeight };
+      await submission.submit('guardianship.accept', body, options);
+    }
+    return await this.#keyrings.give(patient, [guardian], options);
+  }
+
+  /** Ends a guardianship, or objects to one that has not started. LEDGER.md says who may. */
   async end(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('guardianship.end', { patient, guardian }, options);
   }
 
-  /** All guardianships of a patient, proposed and past ones too. */
-  async of(patient: Uint8Array, options: CallOptions = {}): Promise<Guardianship[]> {
-    const proven = await this.#connection.state.read([stateKeys.guardians(patient)], options);
-    return readGuardianships(proven.get, patient);
+  /** All guardianships of a patient, proposed and past ones too, with their status at the time of the newest block. */
+  async of(patient: Uint8Array, options: CallOptions = {}): Promise<GuardianshipAt[]> {
+    const { state, genesis } = this.#connection;
+    const { get, header } = await state.read(guardianKeys(patient), options);
+    return readGuardianshipsAt(get, patient, header?.time ?? genesis.timeMs);
   }
 
   /** Patients for whom somebody is or was proposed as guardian. */

@@ -42,7 +42,7 @@ async function guarding({ network, maria, alice: doctor, administrators }: Clini
   const [patient, guardian] = [maria.keys.id, gwen.keys.id];
   await administrators[0]!.guardians.propose({ patient, guardian, untilMs: network.timeMs + DAY_MS });
   await administrators[1]!.guardians.confirm(patient, guardian);
-  await doctor.care.giveKeys(patient, guardian);
+  await doctor.guardians.vouch(patient, guardian);
   return gwen;
 }
 

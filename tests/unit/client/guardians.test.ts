@@ -34,7 +34,7 @@ describe('who acts in whose place', () => {
     expect(readKeyring(get, patient, bob.keys.id, 'custodian')?.kitSerial).toBe(1);
   });
 
-  it('lets a guardian grant in the patient’s place after two administrators', async () => {
+  it('lets a guardian grant in the patient’s place after two administrators and her doctor', async () => {
     const { network, maria, alice, bob, administrators } = clinic;
     const patient = maria.keys.id;
     const gwen = await admit(network, 'gwen', 'patient', 1);
@@ -45,7 +45,8 @@ describe('who acts in whose place', () => {
     );
     await administrators[1]!.guardians.confirm(patient, guardian);
     expect(await gwen.guardians.wards(guardian)).toEqual([patient]);
-    await alice.care.startGeneration(patient);
+    expect(await maria.guardians.of(patient)).toMatchObject([{ guardian, status: 'waiting' }]);
+    await alice.guardians.vouch(patient, guardian);
     const { categories } = await gwen.care.fetchKeys(patient);
     await gwen.sharing.grant({
       patient,

@@ -146,6 +146,7 @@ describe('the envelope of every transaction', () => {
       'emergency.end',
       'emergency.request',
       'emergency.unshare',
+      'erasure.cancel',
       'grant.revoke',
       'guardianship.end',
       'person.suspend',

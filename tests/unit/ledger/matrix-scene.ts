@@ -1,4 +1,5 @@
 import { grantIdOf } from '#crypto';
+import { readGuardianships } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { DAY_MS, id32, node, person, recordId, standardConsortium } from './consortium.ts';
 import type { Consortium } from './consortium.ts';
@@ -136,6 +137,14 @@ export function bodyOf(
       patient: id,
       entries: [{ recipient: id, box: chain.grant(patient, 'bob').terms }],
     }),
+    'keyring.give': () => ({
+      patient: id,
+      recipient: id,
+      recipientKey: person(patient).publicKeys.sign,
+      box: chain.grant(patient, 'bob').terms,
+      kitSerial: 0,
+    }),
+    'recovery.prove': () => ({ signature: new Uint8Array(64) }),
     'record.anchor': () => chain.anchor(sender, patient, { 'a new record': ['new'] }),
     'grant.request': () => ({ patient: id, to: id, message: null }),
     'grant.refuse': () => ({ request: requests[patient], reason: null }),
@@ -165,6 +174,15 @@ export function bodyOf(
     'cover.end': () => ({ patient: id, doctor: person('dora').id }),
     'guardianship.create': () => ({ patient: id, guardian: person('gus').id, untilMs, reason: null }),
     'guardianship.confirm': () => ({ patient: id, guardian: person('gil').id }),
+    'guardianship.accept': () => ({
+      patient: id,
+      guardian: person('gwen').id,
+      guardianKey: person('gwen').publicKeys.sign,
+      confirmedHeight: readGuardianships(chain.get, id).at(-1)?.changedHeight ?? 1,
+    }),
+    'recovery.endorse': () => ({ person: id, key: person(`recovered ${patient}`).publicKeys.sign }),
+    'erasure.request': () => ({ patient: id, records: [recordId(RECORD[patient])] }),
+    'erasure.cancel': () => ({ patient: id }),
     'guardianship.end': () => ({ patient: id, guardian: person('gil').id }),
     'identity.publish': () => ({ publicKey: id32('no element'), signature: new Uint8Array(64) }),
     'dashboard.declare': () => ({ release: id32('release') }),

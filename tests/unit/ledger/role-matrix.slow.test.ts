@@ -26,6 +26,7 @@ const WORDS: Record<string, string> = {
   'already-decided-by-sender': 'again',
   'recovery-open': 'busy',
   'move-unknown': 'none',
+  'rules-not-in-force': 'later',
 };
 
 test('who may do what: towards the own patient / towards another', () => {
@@ -60,6 +61,7 @@ test('who may do what: towards the own patient / towards another', () => {
     assignment.accept     unknown       inactive      + / no        + / no        role          role          role          role          role          role          role          role          inactive
     assignment.end        unknown       inactive      + / no        + / no        role          + / no        no            no            no            role          role          + / home      inactive
     keyring.update        unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          role          inactive
+    keyring.give          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     record.anchor         unknown       inactive      + / no        + / no        + / patient   + / no        +             no            no            role          role          role          inactive
     record.erase          unknown       inactive      + / no        + / no        role          role          role          role          role          role          role          role          inactive
     grant.request         unknown       inactive      role          role          role          +             +             +             +             +             role          role          inactive
@@ -75,12 +77,17 @@ test('who may do what: towards the own patient / towards another', () => {
     person.receive        unknown       inactive      role          role          role          role          role          role          role          role          role          none          inactive
     recovery.start        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     recovery.veto         unknown       inactive      + / no        + / no        role          + / no        no            no            no            no            no            + / no        inactive
+    recovery.endorse      unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
     recovery.finish       unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
+    recovery.prove        unknown       inactive      later         later         role          later         later         later         later         later         later         later         inactive
     cover.create          unknown       inactive      + / no        + / no        role          + / no        no            no            no            role          role          role          inactive
     cover.end             unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          role          inactive
     guardianship.create   unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     guardianship.confirm  unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
-    guardianship.end      unknown       inactive      + / no        no            role          role          role          role          role          role          role          + / home      inactive
+    guardianship.accept   unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    guardianship.end      unknown       inactive      + / no        no            role          later         later         later         later         role          role          + / home      inactive
+    erasure.request       unknown       inactive      later         later         role          role          role          role          role          role          role          role          inactive
+    erasure.cancel        unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     identity.publish      unknown       inactive      role          role          role          role          role          role          role          role          role          invalid       inactive
     dashboard.declare     unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     emergency.share       unknown       inactive      + / no        + / no        role          role          role          role          role          role          role          role          inactive

@@ -57,6 +57,14 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'keyring.update': () => ({ patient: nobody, entries: [{ recipient: nobody, box: link('box') }] }),
     'record.anchor': () => chain.anchor(sender, 'nobody at all', { 'a record of nobody': [] }),
     'person.erase': () => ({ patient: nobody }),
+    'keyring.give': () => ({
+      patient: nobody,
+      recipient: nobody,
+      recipientKey: nobody,
+      box: link('box'),
+      kitSerial: 0,
+    }),
+    'recovery.prove': () => ({ signature: new Uint8Array(64) }),
     'person.move': () => ({ patient: nobody, home: node(HOME).id, profile: null }),
     'person.receive': () => ({ person: nobody, identifiers: [] }),
     'record.erase': () => ({ patient: nobody, records: [id32('none')] }),
@@ -81,6 +89,10 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'cover.end': () => ({ patient: nobody, doctor }),
     'guardianship.create': () => ({ ...guardianship, untilMs, reason: null }),
     'guardianship.confirm': () => guardianship,
+    'guardianship.accept': () => ({ ...guardianship, guardianKey: nobody, confirmedHeight: 1 }),
+    'recovery.endorse': () => ({ person: nobody, key: nobody }),
+    'erasure.request': () => ({ patient: nobody, records: null }),
+    'erasure.cancel': () => ({ patient: nobody }),
     'guardianship.end': () => guardianship,
     'identity.publish': () => ({ publicKey: id32('no element'), signature: new Uint8Array(64) }),
     'dashboard.declare': () => ({ release: id32('release') }),
@@ -153,6 +165,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     assignment.accept     not-permitted
     assignment.end        assignment-unknown
     keyring.update        person-unknown
+    keyring.give          rules-not-in-force
     record.anchor         person-unknown
     record.erase          person-unknown
     grant.request         person-unknown
@@ -168,12 +181,17 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     person.receive        move-unknown
     recovery.start        person-unknown
     recovery.veto         person-unknown
+    recovery.endorse      rules-not-in-force
     recovery.finish       person-unknown
+    recovery.prove        rules-not-in-force
     cover.create          person-unknown
     cover.end             cover-unknown
     guardianship.create   person-unknown
     guardianship.confirm  person-unknown
-    guardianship.end      guardianship-unknown
+    guardianship.accept   rules-not-in-force
+    guardianship.end      guardianship-unknown rules-not-in-force
+    erasure.request       rules-not-in-force
+    erasure.cancel        rules-not-in-force
     identity.publish      identity-key-invalid
     dashboard.declare     ok
     emergency.share       person-unknown

@@ -109,6 +109,7 @@ test('who may do what towards a patient, in every state of hers', () => {
     assignment.accept | patient guardian |  |  |  |
     assignment.end | patient guardian custodian administrator | guardian custodian administrator | guardian custodian administrator |  |
     keyring.update | patient guardian custodian cover |  |  |  |
+    keyring.give |  |  |  |  |
     record.anchor | patient guardian device custodian cover |  |  |  |
     record.erase | patient guardian |  |  |  |
     grant.request | custodian cover doctor delegate researcher |  |  |  |
@@ -124,12 +125,17 @@ test('who may do what towards a patient, in every state of hers', () => {
     person.receive |  |  |  |  |
     recovery.start | administrator | administrator |  |  |
     recovery.veto |  |  |  |  |
+    recovery.endorse |  |  |  |  |
     recovery.finish |  |  |  |  |
+    recovery.prove |  |  |  | - | -
     cover.create | patient guardian custodian |  |  |  |
     cover.end | patient guardian custodian cover | guardian custodian cover | guardian custodian cover |  |
     guardianship.create | administrator |  |  |  |
     guardianship.confirm | administrator |  |  |  |
+    guardianship.accept |  |  |  |  |
     guardianship.end | patient administrator | administrator | administrator |  |
+    erasure.request |  |  |  |  |
+    erasure.cancel |  |  |  |  |
     identity.publish |  |  |  | - | -
     dashboard.declare | administrator | administrator | administrator | - | -
     emergency.share | patient guardian |  |  |  |

@@ -6,6 +6,7 @@ import { t } from '../../words/translate.ts';
 
 const TONES = {
   proposed: 'wait',
+  waiting: 'wait',
   active: 'good',
   ended: 'plain',
   over: 'plain',

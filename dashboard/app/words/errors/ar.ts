@@ -115,6 +115,10 @@ const refusals = {
   'refusal.too-many-key-changes': 'غُيّرت مفاتيح هذا الحساب أقصى عدد ممكن من المرات.',
   'refusal.recovery-open': 'استعادة لهذا الحساب جارية من قبل.',
   'refusal.recovery-unknown': 'لم يبدأ أحد استعادة لهذا الحساب.',
+  'refusal.recovery-disputed': 'اعترض شخص على هذه الاستعادة. يجب أن يسمح بمتابعتها طبيب مسؤول أو مؤسسة أخرى.',
+  'refusal.erasure-not-requested':
+    'لا يوجد طلب قائم لهذا المحو. على الوصي أو صاحب الحساب المستعاد أن يطلبه قبل سبعة أيام.',
+  'refusal.too-many-erasure-requests': 'طلبات المحو المنتظرة لهذا السجل كثيرة. أتمّها أو ألغها أولا.',
   'refusal.window-open': 'لم تنته الأيام التي يمكن إيقافه فيها.',
   'refusal.too-many-covers': 'بلغ عدد الأطباء المناوبين لهذا المريض أقصاه.',
   'refusal.cover-unknown': 'هذا الطبيب لا يناوب لهذا المريض الآن.',

@@ -232,6 +232,12 @@ export const words = {
   'refusal.too-many-key-changes': 'The keys of this account were changed as often as possible.',
   'refusal.recovery-open': 'A recovery of this account is running already.',
   'refusal.recovery-unknown': 'Nobody has started a recovery of this account.',
+  'refusal.recovery-disputed':
+    'Somebody objected to this recovery. A doctor in charge or another institution must allow it to go on.',
+  'refusal.erasure-not-requested':
+    'There is no open request for this erasure. A guardian or a recovered account must request it seven days ahead.',
+  'refusal.too-many-erasure-requests':
+    'Too many erasures are waiting for this record. Complete or cancel them first.',
   'refusal.window-open': 'The days in which it can be stopped are not over.',
   'refusal.too-many-covers': 'As many doctors as possible cover for this patient.',
   'refusal.cover-unknown': 'This doctor does not cover for the patient now.',

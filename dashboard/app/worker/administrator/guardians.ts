@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
-import { readGuardianships, stateKeys } from '#consensus/ledger';
-import type { Guardianship } from '#consensus/ledger';
+import { guardianKeys, readGuardianshipsAt } from '#consensus/ledger';
+import type { GuardianshipAt } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#node/client';
 import { idOf, nameOf } from '../directory.ts';
 import { linesOf, named } from '../guardianships.ts';
@@ -35,13 +35,13 @@ export async function guardianships(context: WorkerContext): Promise<OfficeView>
     peopleAt(client, [home.id], ['patient'], options),
   ]);
   const proven = await client.read(
-    wards.map(({ id }) => stateKeys.guardians(id)),
+    wards.flatMap(({ id }) => guardianKeys(id)),
     options,
   );
-  const isMine = (all: readonly Guardianship[], line: GuardianshipLine): boolean =>
+  const isMine = (all: readonly GuardianshipAt[], line: GuardianshipLine): boolean =>
     all.some((one) => toHex(one.guardian) === line.guardian && equalBytes(one.createdBy, client.keys.id));
   const lines = wards.flatMap(({ id }) => {
-    const all = readGuardianships(proven.get, id);
+    const all = readGuardianshipsAt(proven.get, id, head.time);
     return linesOf(id, all, head.time).map((line) => ({ ...line, isProposedByMe: isMine(all, line) }));
   });
   const active = ours.filter(({ status }) => status === 'active');

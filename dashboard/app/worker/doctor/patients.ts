@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { KEYRING_PLACES, readGuardians, stateKeys } from '#consensus/ledger';
+import { guardianKeys, KEYRING_PLACES, readGuardians, stateKeys } from '#consensus/ledger';
 import { mapConcurrently } from '#node/client';
 import type { KnownValue } from '#node/client';
 import { institutionName } from '../directory.ts';
@@ -94,7 +94,7 @@ async function withoutGuardiansKeys(
   patients: readonly Uint8Array[],
 ): Promise<Set<string>> {
   const { client } = signedIn();
-  const found = await client.read(patients.map(stateKeys.guardians), { signal });
+  const found = await client.read(patients.flatMap(guardianKeys), { signal });
   const acting = patients.flatMap((patient) =>
     readGuardians(found.get, patient, Date.now()).map((guardian) => ({ patient, guardian })),
   );

@@ -1,6 +1,6 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import { KEYRING_PLACES, readKeyring, readKitSerial, stateKeys } from '#consensus/ledger';
-import type { Guardianship } from '#consensus/ledger';
+import type { GuardianshipAt } from '#consensus/ledger';
 import { ClientError, writeOwnerOnce } from '#node/client';
 import { idOf } from '../directory.ts';
 import { linesOf } from '../guardianships.ts';
@@ -56,7 +56,7 @@ export async function guardians(context: WorkerContext): Promise<GuardiansView> 
     distinct.map(async (ward) => ({ ward, all: await client.guardians.of(ward, options) })),
   );
   const recovered = await beingRecovered(client, distinct, options);
-  const nameIn = async (all: readonly Guardianship[], guardian: string): Promise<string> => {
+  const nameIn = async (all: readonly GuardianshipAt[], guardian: string): Promise<string> => {
     const found = all.find((one) => toHex(one.guardian) === guardian);
     return found === undefined ? '' : await client.guardians.otherName(found, options);
   };

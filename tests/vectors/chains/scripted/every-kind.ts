@@ -10,6 +10,7 @@ import {
   readInstitution,
   readResharing,
   reshareThreshold,
+  RULES,
   validatorsAt,
 } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
@@ -55,13 +56,24 @@ const STEPS: readonly (readonly [sender: string, kind: TransactionKind, patient?
   ['east-admin-1', 'recovery.finish', 'tom'],
 ];
 
+/** Kinds of `RULES.objections`. Tom disputes his recovery while he is suspended, and another institution endorses it. */
+const OBJECTION_STEPS: typeof STEPS = [
+  ['maria', 'guardianship.accept'],
+  ['gwen', 'erasure.request'],
+  ['alice', 'erasure.cancel'],
+  ['east-admin-1', 'person.suspend', 'tom'],
+  ['tom', 'recovery.veto', 'tom'],
+  ['north-admin-1', 'recovery.endorse', 'tom'],
+];
+
 /** Commits at least one transaction of every kind under the version in force. The members must be the four founders. */
 export function useEveryKind(chain: Recorder): void {
   const played = scene(addStandardActors(chain));
   reportEquivocation(chain);
   reportFalseConversion(chain);
   publishIdentityKey(chain);
-  for (const [sender, kind, patient = 'maria'] of STEPS)
+  const steps = chain.rules >= RULES.objections ? [...OBJECTION_STEPS, ...STEPS] : STEPS;
+  for (const [sender, kind, patient = 'maria'] of steps)
     chain.must(sender, kind, bodyOf(chain, kind, sender, patient, played) as Bodies[typeof kind]);
   chain.timeMs += MOVE_WINDOW_MS;
   const maria = person('maria').id;

@@ -57,6 +57,7 @@ export const words: Translation<typeof en> = {
   'ties.guardian.wards.none': 'لا تتصرف عن أحد.',
   'ties.guardian.wards.text': 'ما تفتحه هنا يقرؤه صاحب السجل في قائمته وفيه حسابك.',
   'ties.guardian.state.proposed': 'ينتظر مسؤولا ثانيا',
+  'ties.guardian.state.waiting': 'بانتظار المريض أو الطبيب',
   'ties.guardian.state.active': 'سارية',
   'ties.guardian.state.ended': 'منتهية',
   'ties.guardian.state.over': 'انقضى وقتها',

@@ -60,6 +60,7 @@ export const words = {
   'ties.guardian.wards.none': 'You act for nobody.',
   'ties.guardian.wards.text': 'What you open here, this person reads in their list, with your account in it.',
   'ties.guardian.state.proposed': 'waits for a second administrator',
+  'ties.guardian.state.waiting': 'waits for the patient or a doctor',
   'ties.guardian.state.active': 'acts',
   'ties.guardian.state.ended': 'ended',
   'ties.guardian.state.over': 'time is up',

@@ -1,0 +1,138 @@
+import { equalBytes, toHex } from '#crypto';
+import { ERASURE_REQUESTS_MAX, OBJECTION_WINDOW_MS } from '../bounds.ts';
+import { readErasureRequests, readRecord, readRecoveredHeight, RULES, STATE } from '../schema/index.ts';
+import type { ErasureRequest, RecordEntry } from '../schema/index.ts';
+import { dropIdentifiers, putPerson } from './person.ts';
+import { requireNotErased } from './record.ts';
+import {
+  allDistinct,
+  includesId,
+  isReaderSince,
+  objectors,
+  refuse,
+  require,
+  requirePatient,
+  requirePatientOrGuardian,
+} from './rule.ts';
+import type { Rule, Run } from './rule.ts';
+
+/**
+ * A tombstone. The entry stays, so that lanes, versions and proofs of searches stay whole; what it names is deleted
+ * by every node and never served again.
+ */
+const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
+  const { state, context } = run;
+  const { patient, records } = body;
+  requirePatient(run, patient);
+  requirePatientOrGuardian(run, patient);
+  const found = erasableRecords(run, patient, records);
+  if (run.rules >= RULES.objections) {
+    for (const record of found.filter((one) => !mayEraseAtOnce(run, one)))
+      requireWaited(run, patient, (request) => includesId(request.records ?? [], record.id));
+    const remaining = openRequests(run, patient).flatMap((request) => {
+      const left = request.records?.filter((id) => !includesId(records, id)) ?? null;
+      return left?.length === 0 ? [] : { ...request, records: left };
+    });
+    putRequests(run, patient, remaining);
+  }
+  for (const record of found)
+    STATE.record.write(state, record.id, { ...record, erasedHeight: context.height });
+  return { patient, persons: found.map(({ writer }) => writer), audit: { records } };
+};
+
+/**
+ * A patient who leaves for good, by herself or a guardian. What is left of her here are pseudonyms, links and hashes;
+ * nodes delete all that these name, her records included, whether each was erased by itself before or not.
+ */
+const erasePerson: Rule<'person.erase'> = (run, { body }) => {
+  const { state, sender, context } = run;
+  const patient = requirePatient(run, body.patient);
+  requirePatientOrGuardian(run, patient.id);
+  if (run.rules >= RULES.objections) {
+    if (!equalBytes(sender.id, patient.id) || !isReaderSince(run, patient.id, 0))
+      requireWaited(run, patient.id, ({ records }) => records === null);
+    putRequests(run, patient.id, []);
+  }
+  dropIdentifiers(state, patient);
+  state.remove(STATE.move.key(patient.id));
+  putPerson(state, { ...patient, status: 'revoked', decidedHeight: context.height });
+  return { patient: patient.id, audit: {} };
+};
+
+/** Announces an erasure. Nothing is erased until the same sender sends the erasure itself, after the window. */
+const requestErasure: Rule<'erasure.request'> = (run, { body }) => {
+  const { sender, context } = run;
+  const { patient, records } = body;
+  requirePatient(run, patient);
+  requirePatientOrGuardian(run, patient);
+  erasableRecords(run, patient, records ?? []);
+  const open = openRequests(run, patient);
+  require(open.length < ERASURE_REQUESTS_MAX, 'too-many-erasure-requests', { max: ERASURE_REQUESTS_MAX });
+  const request = {
+    by: sender.id,
+    records: records && [...records],
+    height: context.height,
+    timeMs: context.timeMs,
+  };
+  putRequests(run, patient, [...open, request]);
+  return { patient, persons: objectors(run, patient), audit: { records: records ?? [] } };
+};
+
+const cancelErasure: Rule<'erasure.cancel'> = (run, { body: { patient } }) => {
+  const persons = objectors(run, patient);
+  require(includesId(persons, run.sender.id), 'not-permitted');
+  require(openRequests(run, patient).length > 0, 'erasure-not-requested');
+  putRequests(run, patient, []);
+  return { patient, persons, audit: {} };
+};
+
+/** Cancels one person's requests, when his right to make them ends. */
+export function cancelRequestsOf(run: Run, patient: Uint8Array, requester: Uint8Array): void {
+  const others = openRequests(run, patient).filter(({ by }) => !equalBytes(by, requester));
+  putRequests(run, patient, others);
+}
+
+/** The patient erases whatever she is a reader of. A guardian can only undo what he has just written himself. */
+function mayEraseAtOnce(run: Run, { patient, writer, height, timeMs }: RecordEntry): boolean {
+  const { sender, context } = run;
+  const isUndo = equalBytes(writer, sender.id) && context.timeMs < timeMs + OBJECTION_WINDOW_MS;
+  return (equalBytes(sender.id, patient) || isUndo) && isReaderSince(run, patient, height);
+}
+
+/** The present holder of the sender's account must have requested it, a whole window ago. @throws Refused */
+function requireWaited(run: Run, patient: Uint8Array, covers: (request: ErasureRequest) => boolean): void {
+  const { state, sender, context } = run;
+  const recovered = readRecoveredHeight(state.get, sender.id);
+  const request = openRequests(run, patient).find(
+    (one) => equalBytes(one.by, sender.id) && one.height > recovered && covers(one),
+  );
+  if (request === undefined) refuse('erasure-not-requested');
+  const finishFromMs = request.timeMs + OBJECTION_WINDOW_MS;
+  require(context.timeMs >= finishFromMs, 'window-open', { finishFromMs });
+}
+
+function erasableRecords({ state }: Run, patient: Uint8Array, ids: readonly Uint8Array[]): RecordEntry[] {
+  require(allDistinct(ids), 'duplicate', { field: 'records' });
+  return ids.map((id) => {
+    const record = readRecord(state.get, id);
+    if (record === undefined) refuse('record-unknown', { record: toHex(id) });
+    require(equalBytes(record.patient, patient), 'other-patient', { record: toHex(id) });
+    requireNotErased(record);
+    return record;
+  });
+}
+
+const openRequests = ({ state, context }: Run, patient: Uint8Array): ErasureRequest[] =>
+  readErasureRequests(state.get, patient, context.timeMs);
+
+function putRequests({ state }: Run, patient: Uint8Array, requests: ErasureRequest[]): void {
+  if (requests.length > 0) STATE.erasureRequests.write(state, patient, { requests });
+  else state.remove(STATE.erasureRequests.key(patient));
+}
+
+export const ERASURE_RULES = {
+  'record.erase': eraseRecords,
+  'person.erase': erasePerson,
+  'erasure.request': requestErasure,
+  'erasure.cancel': cancelErasure,
+};
