@@ -49,6 +49,7 @@ export const DOMAIN = {
   recordId: tag('record-id'),
   // grants and conversion
   grant: tag('grant'),
+  grantCondition: tag('grant-condition'),
   grantEphemeral: tag('grant-ephemeral'),
   grantPolynomial: tag('grant-polynomial'),
   grantShares: tag('grant-shares'),

@@ -1,5 +1,6 @@
 import { equalBytes } from '#crypto';
 import { hashHeader, quorum } from '#consensus';
+import { readGrantIds } from '#consensus/ledger';
 import { toHex } from '#crypto';
 import type { LostPart, NodeStatus } from '#node/client';
 import { ownBoxes } from '#node/copies';
@@ -244,7 +245,9 @@ class RunningNode implements PhrNode {
     let isAboutBlocks = false;
     for (const wire of transactions) {
       const { transaction, hash } = application.decode(wire);
-      if (transaction.kind === 'grant.revoke') proxy.revoked(transaction.body.grant);
+      if (transaction.kind === 'grant.revoke')
+        for (const id of readGrantIds((key) => application.state.get(key), transaction.body.grant))
+          proxy.revoked(id);
       isAboutBlocks ||= retentionsOf(transaction, hash, application.state).length > 0;
     }
     // What is to be kept or to go does not wait for other blocks.

@@ -34,6 +34,12 @@ export const RECORD_TAGS_MAX = 64;
 export const PROVISIONAL_RECORDS_MAX = 1024;
 /** A grant may run at most five years; a longer need is a new decision. */
 export const GRANT_LIFETIME_MS_MAX = 5 * 366 * 24 * 3_600_000;
+/** Running grants of one patient that have not ended. Whoever starts a generation extends each of them. */
+export const RUNNING_GRANTS_MAX = 64;
+/** Grants of 64 compartments each that a running grant may take for one generation. */
+export const GRANT_PARTS_MAX = 32;
+/** Extensions of one running grant. Its revocation rewrites them all in one block. */
+export const GRANT_EXTENSIONS_MAX = 512;
 export const ACCESS_ITEMS_MAX = 64;
 export const REPORT_RECORDS_MAX = 64;
 export const CUSTODIANS_MAX = 32;

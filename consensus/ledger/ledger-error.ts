@@ -50,6 +50,7 @@ export const REFUSAL_CODES = [
   'grant-unknown',
   'grant-revoked',
   'grant-expired',
+  'too-many-grants',
   'threshold-wrong',
   'commitments-wrong',
   'shares-wrong',

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { concatBytes, equalBytes, toHex, utf8 } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
-import type { CallOptions, Hit, OpenedRecord, StoredFile } from '#node/client';
+import type { CallOptions, Hit, OpenedRecord, SearchResult, StoredFile } from '#node/client';
 import { CATEGORIES } from '#node/records';
 import { UsageError } from './command.ts';
 import type { ExportRun } from './export-run.ts';
@@ -13,7 +13,7 @@ const OPENED_AT_ONCE = REPORT_RECORDS_MAX;
 export type ExportedRecord = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource'>;
 
 /** What is to be exported now: looked for in every run, so that what was erased or amended during a break is left out. */
-export async function hitsOf(run: ExportRun): Promise<readonly Hit[]> {
+export async function hitsOf(run: ExportRun): Promise<Pick<SearchResult, 'hits' | 'gap'>> {
   const { client, patient, options, grant } = run;
   const wanted = { keywords: '*', ...(run.months === undefined ? {} : { months: run.months }) };
   if (grant) {
@@ -21,12 +21,13 @@ export async function hitsOf(run: ExportRun): Promise<readonly Hit[]> {
     if (run.format === 'research' && terms.purpose !== 'HRESCH')
       throw new UsageError('the grant is not for research: its purpose is not HRESCH');
   }
-  const { hits, complete } = grant
+  const found = grant
     ? await client.sharing.search({ grant, ...wanted }, options)
     : await client.records.search({ patient, categories: CATEGORIES, ...wanted }, options);
-  if (!complete) throw new UsageError('more records than one export takes; name fewer months');
+  if (!found.complete && found.gap === undefined)
+    throw new UsageError('more records than one export takes; name fewer months');
   // A version that was amended is history; the newest one is the record.
-  return grant ? hits : hits.filter(({ amendedBy }) => amendedBy === null);
+  return grant ? found : { ...found, hits: found.hits.filter(({ amendedBy }) => amendedBy === null) };
 }
 
 /** The records in the clear, some at a time: those of a life with a wearable fit no memory. */

@@ -23,7 +23,7 @@ import {
 } from '#node/records';
 import type { ExportEntry, ResearchReport, Resource } from '#node/records';
 import { filesIn, recordedBy } from '#node/client';
-import type { CallOptions, PhrClient } from '#node/client';
+import type { CallOptions, Hit, PhrClient, SearchGap } from '#node/client';
 import { UsageError } from './command.ts';
 import { writeBulkFolder } from './export-bulk.ts';
 import { writeArchive, writeBundleWithFiles } from './export-files.ts';
@@ -68,6 +68,8 @@ export interface ExportReport {
   /** Of what the records name: in the formats that hold contents. */
   readonly attached?: FileCounts;
   readonly research?: ResearchReport;
+  /** Why records may be missing. */
+  readonly gap?: SearchGap;
 }
 
 /**
@@ -76,7 +78,11 @@ export interface ExportReport {
  * @throws ClientError, UsageError when a grant is not for research
  */
 export async function runExport(run: ExportRun): Promise<ExportReport> {
-  const hits = await hitsOf(run);
+  const { hits, gap } = await hitsOf(run);
+  return { ...(await writeExport(run, hits)), ...(gap === undefined ? {} : { gap }) };
+}
+
+async function writeExport(run: ExportRun, hits: readonly Hit[]): Promise<ExportReport> {
   const counts = { records: 0, consents: 0, auditEvents: 0 };
   const hasFiles = run.format === 'everything' || run.format === 'archive';
   const naming: ExportedRecord[] = [];

@@ -15,7 +15,7 @@ import {
   PERSON_USAGE,
 } from './person-client.ts';
 import { displayOf } from './progress-line.ts';
-import { idOption, monthsOf } from './selection.ts';
+import { gapWarning, idOption, monthsOf } from './selection.ts';
 
 export const exportCommand: Command = {
   name: 'export',
@@ -99,6 +99,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   display.end();
   spool.close({ isKept: false });
   const ms = Math.round(performance.now() - begun);
+  if (report.gap !== undefined) io.err(gapWarning(report.gap));
   io.out(
     isJson ? `${JSON.stringify({ format, patient: toHex(patient), ...report, ms })}\n` : reportText(report),
   );

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { filesIn } from '#node/client';
-import type { AttachedFile, CallOptions, PhrClient } from '#node/client';
+import type { AttachedFile, CallOptions, PhrClient, SearchGap } from '#node/client';
 import { CATEGORIES } from '#node/records';
 import { EXIT, flagOption, requiredOption, textOption, UsageError } from './command.ts';
 import type { Command, CommandArgs, ExitCode } from './command.ts';
 import { writeWhole } from './export-run.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from './person-client.ts';
 import { displayOf, progressLine } from './progress-line.ts';
-import { idOption, monthsOf } from './selection.ts';
+import { gapWarning, idOption, monthsOf } from './selection.ts';
 import { keepYoungGenerationSmall, memoryPeakBytes } from './steady-memory.ts';
 
 const PATIENCE_MS = 5 * 60_000;
@@ -62,8 +62,9 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   const client = await connectPerson(args);
   const owner: Owner = { patient: patient ?? client.keys.id, grant };
   const options: CallOptions = { signal: io.signal, patienceMs: PATIENCE_MS };
-  const files = await listFiles(client, owner, when, options);
+  const { files, gap } = await listFiles(client, owner, when, options);
   if (out === undefined) {
+    if (gap !== undefined) io.err(gapWarning(gap));
     for (const file of files) io.out(isJson ? `${JSON.stringify(file)}\n` : lineOf(file));
     return EXIT.ok;
   }
@@ -101,17 +102,12 @@ async function listFiles(
   { patient, grant }: Owner,
   when: { readonly months?: readonly string[] },
   options: CallOptions,
-): Promise<AttachedFile[]> {
-  const keywords = 'type:DocumentReference';
+): Promise<{ files: AttachedFile[]; gap: SearchGap | undefined }> {
+  const wanted = { keywords: 'type:DocumentReference', ...when };
   if (grant) {
-    const { hits } = await client.sharing.search({ grant, keywords, ...when }, options);
-    if (hits.length === 0) return [];
-    const { records } = await client.sharing.openShared({ grant, hits }, options);
-    return filesIn(records);
+    const { hits, gap } = await client.sharing.search({ grant, ...wanted }, options);
+    return { files: filesIn((await client.sharing.openShared({ grant, hits }, options)).records), gap };
   }
-  const { hits } = await client.records.search(
-    { patient, categories: CATEGORIES, keywords, ...when },
-    options,
-  );
-  return filesIn(await client.records.openAll(hits, options));
+  const { hits, gap } = await client.records.search({ patient, categories: CATEGORIES, ...wanted }, options);
+  return { files: filesIn(await client.records.openAll(hits, options)), gap };
 }

@@ -1,4 +1,5 @@
 import { fromHex } from '#crypto';
+import type { SearchGap } from '#node/client';
 import { monthsBetween, PERIOD_ALL } from '#node/records';
 import { textOption, UsageError } from './command.ts';
 import type { OptionValues } from './command.ts';
@@ -50,3 +51,12 @@ export function timeOption(values: OptionValues, name: string): number | undefin
     );
   return timeMs;
 }
+
+const GAPS: Record<SearchGap, string> = {
+  'keys-missing': 'some records are sealed under keys that you do not have',
+  'share-outdated': 'records were added that this grant does not reach; ask for a new one',
+  'not-shared': 'the grant does not cover all of these months',
+};
+
+/** What to tell somebody whose selection may lack records. */
+export const gapWarning = (gap: SearchGap): string => `Warning: this may be incomplete: ${GAPS[gap]}.\n`;

@@ -130,10 +130,13 @@ export { Records } from './records/records.ts';
 export type { Selection } from './records/records.ts';
 export { Rotation } from './institutions/rotation.ts';
 export { purposeCommitment } from './account/sealed-note.ts';
+export type { SearchGap } from './search/search-gaps.ts';
 export type { Hit, SearchResult } from './search/search.ts';
 export type { Liar, SharedOpening } from './sharing/shared-opening.ts';
 export { Sharing } from './sharing/sharing.ts';
-export type { GrantInit, ReceivedGrant } from './sharing/sharing.ts';
+export type { GrantPart, ReceivedGrant } from './sharing/received-grant.ts';
+export type { GrantInit } from './sharing/sharing.ts';
+export { monthsUntil } from './sharing/grant-issue.ts';
 export type { Submitted } from './wire/submission.ts';
 export { committedFields, committedFrom } from './proven/committed-form.ts';
 export {

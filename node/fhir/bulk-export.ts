@@ -3,7 +3,7 @@ import type { Access } from './access.ts';
 import type { Account } from './account.ts';
 import { spanOf } from './element-values.ts';
 import type { FhirAnswer, FhirRequest } from './exchange.ts';
-import { FhirError } from './fhir-error.ts';
+import { FhirError, outcomeOf } from './fhir-error.ts';
 import { operationQuery } from './operation.ts';
 import type { Reading } from './reading.ts';
 import { partOf } from './search.ts';
@@ -12,6 +12,8 @@ import { Tokens } from './tokens.ts';
 
 /** How long an export can be fetched after it was asked for. */
 const KEPT_MS = 60 * 60_000;
+/** The type of the files that the manifest lists under `error`. */
+const WARNINGS = 'OperationOutcome';
 const RUNNING_MAX = 4;
 /** Of one file: each is made whole when it is fetched. */
 const LINES_MAX = 10_000;
@@ -93,7 +95,12 @@ export class BulkExports {
     const byType = new Map<string, Resource[]>();
     for (const [i, patient] of patients.entries()) {
       job.progress = `${i} of ${patients.length} patients`;
-      const { all: record } = await this.#reading.recordOf(asker, patient);
+      const { all: record, isComplete } = await this.#reading.recordOf(asker, patient);
+      if (!isComplete) {
+        const diagnostics = `some records of Patient/${patient} could not be read`;
+        const outcome = outcomeOf([{ severity: 'warning', code: 'incomplete', diagnostics }]);
+        byType.set(WARNINGS, [...(byType.get(WARNINGS) ?? []), outcome]);
+      }
       const exported = record.filter(
         ({ resource, updatedMs }) =>
           updatedMs >= asked.sinceMs && asked.types?.includes(resource.resourceType) !== false,
@@ -151,22 +158,23 @@ function fileOf(job: Job, name: string, { access }: FhirRequest): FhirAnswer {
   const file = /^\d{1,6}\.ndjson$/.test(name) ? job.files?.[Number.parseInt(name, 10)] : undefined;
   if (file === undefined)
     throw new FhirError(404, { code: 'not-found', diagnostics: 'there is no such file' });
-  access.require(file.type, 'r');
+  if (file.type !== WARNINGS) access.require(file.type, 'r');
   const content = file.lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   return { status: 200, text: { mediaType: NDJSON, content } };
 }
 
 function manifestOf(job: Job, files: readonly ExportFile[], address: string): FhirAnswer {
+  const listed = files.map(({ type, lines }, i) => ({
+    type,
+    url: `${address}/${i}.ndjson`,
+    count: lines.length,
+  }));
   const manifest = {
     transactionTime: new Date(job.startedMs).toISOString(),
     request: job.request,
     requiresAccessToken: true,
-    output: files.map(({ type, lines }, i) => ({
-      type,
-      url: `${address}/${i}.ndjson`,
-      count: lines.length,
-    })),
-    error: [],
+    output: listed.filter(({ type }) => type !== WARNINGS),
+    error: listed.filter(({ type }) => type === WARNINGS),
   };
   return {
     status: 200,

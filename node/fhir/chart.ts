@@ -21,6 +21,8 @@ export interface ChartView extends Indexed {
   readonly height: number;
   /** Proven: nothing can have been left out. */
   readonly isComplete: boolean;
+  /** Some records are sealed under keys that this account lacks, so waiting does not make the view complete. */
+  readonly lacksKeys?: boolean;
 }
 
 /** Who somebody is stands in one category; a list of patients opens no more than that. */
@@ -86,7 +88,7 @@ export class Chart {
     const [startMs, writes] = [performance.now(), this.#writes];
     await this.#forgetErased(options);
     const wanted = { patient: this.#patient, categories: SCOPES[scope], keywords: '*' };
-    const { hits, height, complete } = await this.#client.records.search(wanted, options);
+    const { hits, height, complete, gap } = await this.#client.records.search(wanted, options);
     const newest = hits.reduce((max, hit) => Math.max(max, hit.height), 0);
     const mark = `${hits.length}/${newest}/${complete}`;
     // What was looked for while something was written may be without it.
@@ -103,7 +105,7 @@ export class Chart {
     }
     const kept = keptIn(hits, this.#opened);
     const all = showRecord(toHex(this.#patient), kept, Date.now());
-    const view = { ...indexed(all), height, isComplete: complete };
+    const view = { ...indexed(all), height, isComplete: complete, lacksKeys: gap !== undefined };
     this.#known.set(scope, { view, mark, atMs: seenMs() });
     return view;
   }

@@ -228,7 +228,7 @@ export class Subscriptions {
     for (const patient of await account.patients(asker)) {
       const view = await reading.recordOf(asker, patient).catch(unlessRefused);
       // What may be missing now would be older than what was told by then.
-      if (view?.isComplete !== true) continue;
+      if (view === undefined || !(view.isComplete || view.lacksKeys === true)) continue;
       const sinceMs = kept.told[patient] ?? kept.sinceMs;
       const fits =
         plan.filters.length === 0

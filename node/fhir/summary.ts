@@ -1,9 +1,17 @@
 import { encodeSummary } from '#node/records';
 import type { Resource } from '#node/records';
 import type { ChartView } from './chart.ts';
+import { FhirError } from './fhir-error.ts';
 
 /** An International Patient Summary of a record: http://hl7.org/fhir/uv/ips/OperationDefinition/summary */
 export function summaryOf(base: string, patient: string, view: ChartView, nowMs: number): Resource {
+  // A summary is read as a statement about the whole patient, and few readers look at tags.
+  if (!view.isComplete)
+    throw new FhirError(409, {
+      code: 'incomplete',
+      diagnostics:
+        'some records of this patient cannot be read, so a summary could omit something important; $everything returns the rest',
+    });
   const entries = view.all.map(({ key, resource }) => ({
     fullUrl: `${base}/${key}`,
     // Who reads values wants numbers, not how they were written.

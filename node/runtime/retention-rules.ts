@@ -8,6 +8,7 @@ import {
   readCount,
   readDeal,
   readGrant,
+  readGrantIds,
   readHeld,
   readItem,
   readRecord,
@@ -57,12 +58,14 @@ export function retentionsOf(transaction: Transaction, hash: Uint8Array, state: 
     }
     case 'person.erase':
       return [{ kind: 'forget', person: transaction.body.patient }];
-    case 'grant.create': {
+    case 'grant.create':
+    case 'grant.extend': {
       const { patient, nonce, shares, terms } = transaction.body;
+      const running = transaction.kind === 'grant.create' ? transaction.body.running : undefined;
       const owner = grantIdOf(sender, patient, nonce);
       return [
         { kind: 'keep', owner, person: patient, cids: shares.map(({ box }) => box) },
-        { kind: 'keep', owner: hash, person: patient, cids: [terms] },
+        { kind: 'keep', owner: hash, person: patient, cids: running ? [terms, running.condition] : [terms] },
       ];
     }
     case 'reshare.deal': {
@@ -79,7 +82,10 @@ export function retentionsOf(transaction: Transaction, hash: Uint8Array, state: 
       const { grant: owner } = transaction.body;
       const grant = readGrant((key) => state.get(key), owner);
       if (grant === undefined) return [];
-      const owners = [owner, ...dealsOf(owner, state)];
+      const owners = readGrantIds((key) => state.get(key), owner).flatMap((id) => [
+        id,
+        ...dealsOf(id, state),
+      ]);
       return owners.map((one) => ({ kind: 'release', owner: one, person: grant.patient }));
     }
     case 'emergency.share':

@@ -1,9 +1,17 @@
 import { equalBytes, toHex } from '#crypto';
-import { readGrant, readKeyringEntries, readPerson, readRecord, RULES, STATE } from '../schema/index.ts';
+import {
+  readGrant,
+  readKeyringEntries,
+  readPerson,
+  readRecord,
+  readRootGrantId,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
 import type { AccessItem, Grant, RecordEntry } from '../schema/index.ts';
 import { requireNotErased } from './record.ts';
 import { allDistinct, refuse, require, requirePatient, requirePatientOrCustodian } from './rule.ts';
-import type { Rule, Run } from './rule.ts';
+import type { Outcome, Rule, Run } from './rule.ts';
 
 /**
  * The delegate's entry in the audit list, without which no proxy converts. The grant must be alive in this very
@@ -29,7 +37,7 @@ const requestAccess: Rule<'access.request'> = (run, { body }) => {
     timeMs: context.timeMs,
   });
   const records = [...new Map(body.items.map(({ record }) => [toHex(record), record])).values()];
-  return { patient: grant.patient, persons: [grant.issuer], audit: { grant: grant.id, records } };
+  return outcome(run, grant, records);
 };
 
 /**
@@ -37,9 +45,14 @@ const requestAccess: Rule<'access.request'> = (run, { body }) => {
  * ledger shows neither a keyword nor how often or when exactly one was looked for.
  */
 const announceSearch: Rule<'access.search'> = (run, { body }) => {
-  const grant = livingGrantOf(run, body.grant);
-  return { patient: grant.patient, persons: [grant.issuer], audit: { grant: grant.id } };
+  return outcome(run, livingGrantOf(run, body.grant), []);
 };
+
+/** An access under an extension is listed under its running grant, and that grant's issuer is told. */
+function outcome({ state }: Run, grant: Grant, records: Uint8Array[]): Outcome {
+  const { id, issuer } = readGrant(state.get, readRootGrantId(state.get, grant.id)) ?? grant;
+  return { patient: grant.patient, persons: [issuer], audit: { grant: id, records } };
+}
 
 /** The grant of this very sender, neither revoked nor expired in this block, of a patient who was not erased. */
 function livingGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {

@@ -1,16 +1,34 @@
 import { equalBytes, grantIdOf, toHex } from '#crypto';
-import { GRANT_LIFETIME_MS_MAX } from '../bounds.ts';
+import { GRANT_EXTENSIONS_MAX, GRANT_LIFETIME_MS_MAX, RUNNING_GRANTS_MAX } from '../bounds.ts';
 import { epochAt, grantThresholdLeast } from '../membership.ts';
-import { CONSORTIUM, readGrant, readOpenRequest, readPerson, readRequest, STATE } from '../schema/index.ts';
-import type { Grant, GrantCreateBody, GrantRequest } from '../schema/index.ts';
+import {
+  CONSORTIUM,
+  nextExtensionOf,
+  readGrant,
+  readGrantIds,
+  readKitSerial,
+  readRecoveredHeight,
+  readRootGrantId,
+  readRunningGrant,
+  readRunningGrants,
+  RULES,
+  readOpenRequest,
+  readPerson,
+  readRequest,
+  STATE,
+} from '../schema/index.ts';
+import type { Grant, GrantCreateBody, GrantRequest, RunningGrant } from '../schema/index.ts';
 import {
   append,
+  isInOffice,
   isPatientOrCustodian,
   isPatientOrGuardian,
+  isReader,
   refuse,
   require,
   requirePatient,
   requirePatientOrCustodian,
+  requireReader,
 } from './rule.ts';
 import type { Rule, Run } from './rule.ts';
 
@@ -69,19 +87,106 @@ function closeRequest(run: Run, request: GrantRequest): void {
 
 /** A delegation under a hidden condition (SCHEME 5). What it opens only the delegate can read. */
 const createGrant: Rule<'grant.create'> = (run, { body }) => {
-  const { state, sender, context } = run;
+  const { state } = run;
   requirePatient(run, body.patient);
   requirePatientOrCustodian(run, body.patient);
   requireDelegate(run, body);
-  requireSoundGrant(run, body);
-  const id = grantIdOf(sender.id, body.patient, body.nonce);
-  require(readGrant(state.get, id) === undefined, 'grant-exists', { grant: toHex(id) });
+  const id = newGrantId(run, body);
+  if (body.running !== undefined) requireMayRun(run, body.patient, body.running.serial);
   if (body.request !== null) {
     const request = openRequestOf(run, body.request);
     require(equalBytes(request.patient, body.patient), 'other-patient');
     require(equalBytes(request.from, body.delegate), 'delegate-not-allowed');
     closeRequest(run, { ...request, status: 'granted', grant: id });
   }
+  putGrant(run, id, body);
+  append(state, 'grants-of', body.patient, id);
+  append(state, 'grants-to', body.delegate, id);
+  if (body.running !== undefined) putRunning(run, { ...body, id }, { ...body.running, extensions: [] });
+  return {
+    patient: body.patient,
+    persons: [body.delegate],
+    audit: { subject: body.delegate, grant: id, request: body.request },
+  };
+};
+
+function requireMayRun(run: Run, patient: Uint8Array, serial: number): void {
+  const { state, context } = run;
+  require(run.rules >= RULES.runningGrants, 'rules-not-in-force', { since: RULES.runningGrants });
+  requireReader(run, patient);
+  requireSerialBegun(run, patient, serial);
+  const { length } = readRunningGrants(state.get, patient, context.timeMs);
+  require(length < RUNNING_GRANTS_MAX, 'too-many-grants', { max: RUNNING_GRANTS_MAX });
+}
+
+function requireSerialBegun({ state }: Run, patient: Uint8Array, serial: number): void {
+  const current = readKitSerial(state.get, patient);
+  require(serial <= current, 'kit-serial-wrong', { current, given: serial });
+}
+
+/**
+ * Carries a running grant into a later generation. Software sends this without asking anybody, so it goes no further than the
+ * issuer chose: the same delegate under the same account keys, the same end, no lower threshold, and only while the issuer
+ * is in charge. It has as many rekeys as the grant, so that its size says nothing new about the condition.
+ */
+const extendGrant: Rule<'grant.extend'> = (run, { body }) => {
+  const { state, context } = run;
+  const { patient, delegate } = body;
+  requirePatient(run, patient);
+  requireReader(run, patient);
+  const [root, running] = [readGrant(state.get, body.grant), readRunningGrant(state.get, body.grant)];
+  if (root === undefined || running === undefined) refuse('grant-unknown', { grant: toHex(body.grant) });
+  require(equalBytes(root.patient, patient), 'other-patient');
+  require(root.revokedHeight === null, 'grant-revoked', { height: root.revokedHeight });
+  require(context.timeMs < root.expiresAtMs, 'grant-expired', { expiresAtMs: root.expiresAtMs });
+  require(equalBytes(root.issuer, patient) || isReader(run, patient, root.issuer), 'not-permitted');
+  require(equalBytes(root.delegate, delegate) &&
+    readRecoveredHeight(state.get, delegate) < root.height, 'delegate-not-allowed');
+  require(isInOffice(run, delegate), 'person-not-active');
+  const { length } = running.extensions;
+  require(body.position === length, 'sequence-wrong', { expected: length, given: body.position });
+  require(length < GRANT_EXTENSIONS_MAX, 'too-many-grants', { max: GRANT_EXTENSIONS_MAX });
+  const { serial, part } = nextExtensionOf(running);
+  requireSerialBegun(run, patient, serial);
+  require(body.rekeys.length === root.rekeys.length, 'commitments-wrong', { rekeys: root.rekeys.length });
+  const most = epochAt(state.get, context.height).members.length;
+  const least = Math.min(root.threshold, most);
+  require(body.threshold >= least, 'threshold-wrong', { least, most });
+  const extension = { ...body, expiresAtMs: root.expiresAtMs, request: null };
+  const id = newGrantId(run, extension);
+  putGrant(run, id, extension);
+  STATE.extended.write(state, id, root.id);
+  putRunning(run, root, { ...running, extensions: [...running.extensions, id] });
+  // One audit line stands for a round.
+  return { patient, persons: [delegate], audit: part === 0 ? { subject: delegate, grant: root.id } : null };
+};
+
+function putRunning(
+  run: Run,
+  { id, patient, expiresAtMs }: Pick<Grant, 'id' | 'patient' | 'expiresAtMs'>,
+  running: RunningGrant,
+): void {
+  STATE.runningGrant.write(run.state, id, running);
+  const entry = { grant: id, expiresAtMs, nextSerial: nextExtensionOf(running).serial };
+  STATE.runningGrants.write(run.state, patient, { grants: [...otherRunningGrants(run, patient, id), entry] });
+}
+
+const otherRunningGrants = (
+  { state, context }: Run,
+  patient: Uint8Array,
+  id: Uint8Array,
+): ReturnType<typeof readRunningGrants> =>
+  readRunningGrants(state.get, patient, context.timeMs).filter(({ grant }) => !equalBytes(grant, id));
+
+/** The id of a grant that is sound and does not exist yet. @throws Refused */
+function newGrantId(run: Run, body: GrantCreateBody): Uint8Array {
+  requireSoundGrant(run, body);
+  const id = grantIdOf(run.sender.id, body.patient, body.nonce);
+  require(readGrant(run.state.get, id) === undefined, 'grant-exists', { grant: toHex(id) });
+  return id;
+}
+
+function putGrant({ state, sender, context }: Run, id: Uint8Array, body: GrantCreateBody): void {
   const grant = {
     ...body,
     shares: body.shares.map(({ node, box }) => ({ node, boxes: [box] })),
@@ -96,15 +201,8 @@ const createGrant: Rule<'grant.create'> = (run, { body }) => {
     revokedBy: null,
   };
   STATE.grant.write(state, id, grant);
-  append(state, 'grants-of', body.patient, id);
   append(state, 'held', CONSORTIUM, id);
-  append(state, 'grants-to', body.delegate, id);
-  return {
-    patient: body.patient,
-    persons: [body.delegate],
-    audit: { subject: body.delegate, grant: id, request: body.request },
-  };
-};
+}
 
 function requireDelegate({ state, sender }: Run, body: GrantCreateBody): void {
   const delegate = readPerson(state.get, body.delegate);
@@ -142,17 +240,22 @@ export function hasShareForEach(
   return fits && shares.length === members.length;
 }
 
-/** By the issuer, even one who is no custodian any more, by the patient, or by an active custodian. */
+/** By the issuer, even one who is no custodian any more, by the patient, or by an active custodian. Extensions end with it. */
 const revokeGrant: Rule<'grant.revoke'> = (run, { body }) => {
   const { state, sender, context } = run;
-  const grant = readGrant(state.get, body.grant);
+  const grant = readGrant(state.get, readRootGrantId(state.get, body.grant));
   if (grant === undefined) refuse('grant-unknown', { grant: toHex(body.grant) });
   const mayRevoke =
     equalBytes(grant.issuer, sender.id) || isPatientOrCustodian(run, grant.patient, sender.id);
   require(mayRevoke, 'not-permitted');
   require(grant.revokedHeight === null, 'grant-revoked', { height: grant.revokedHeight });
-  const revoked: Grant = { ...grant, revokedHeight: context.height, revokedBy: sender.id };
-  STATE.grant.write(state, grant.id, revoked);
+  const all = readGrantIds(state.get, grant.id).flatMap((id) => readGrant(state.get, id) ?? []);
+  for (const one of all)
+    STATE.grant.write(state, one.id, { ...one, revokedHeight: context.height, revokedBy: sender.id });
+  if (readRunningGrant(state.get, grant.id) !== undefined)
+    STATE.runningGrants.write(state, grant.patient, {
+      grants: otherRunningGrants(run, grant.patient, grant.id),
+    });
   return {
     patient: grant.patient,
     persons: [grant.delegate, grant.issuer],
@@ -164,5 +267,6 @@ export const GRANT_RULES = {
   'grant.request': requestGrant,
   'grant.refuse': refuseGrant,
   'grant.create': createGrant,
+  'grant.extend': extendGrant,
   'grant.revoke': revokeGrant,
 };

@@ -1,11 +1,20 @@
 /** Delegations: the request for one, the grant, and each access under it. */
 import { GRANT_NONCE_BYTES, GRANT_REKEYS_MAX, RECORD_SLOTS_MAX } from '#crypto';
-import { ACCESS_ITEMS_MAX, REPORT_RECORDS_MAX, STATE_VALUE_BYTES_MAX, TIME_MS_MAX } from '../bounds.ts';
+import {
+  GRANT_EXTENSIONS_MAX,
+  GRANT_PARTS_MAX,
+  RUNNING_GRANTS_MAX,
+  ACCESS_ITEMS_MAX,
+  REPORT_RECORDS_MAX,
+  STATE_VALUE_BYTES_MAX,
+  TIME_MS_MAX,
+} from '../bounds.ts';
 import { bytesShape, idShape, integerShape, linkShape, listShape, objectShape, oneOf } from '../shape.ts';
 import { at } from './entry.ts';
-import type { EntryOf } from './entry.ts';
+import type { EntryOf, Get } from './entry.ts';
 import {
   boxesShape,
+  countShape,
   heightOrNull,
   heightShape,
   holderFields,
@@ -19,6 +28,7 @@ import {
 import type { Id } from './field.ts';
 import { itsPatient, kind } from './kind.ts';
 import type { BodyOf } from './kind.ts';
+import { RULES } from './rule-versions.ts';
 
 export const REQUEST_STATUSES = ['open', 'refused', 'granted'] as const;
 export const REPORT_ACTIONS = ['open', 'search', 'export', 'print'] as const;
@@ -31,6 +41,15 @@ const grantFields = {
   nonce: bytesShape(GRANT_NONCE_BYTES),
   threshold: thresholdShape,
   rekeys: rekeysShape,
+};
+const sealedFields = { shares: boxesShape, terms: linkShape, termsCommitment: idShape };
+const runningFields = {
+  /** What is shared, sealed to the patient's readers in a block of one fixed size. */
+  condition: linkShape,
+  /** The serial of the newest generation that the first round covers. */
+  serial: countShape,
+  /** The number of grants in each round. */
+  parts: integerShape(1, GRANT_PARTS_MAX),
 };
 const accessFields = {
   items: listShape(
@@ -61,12 +80,18 @@ export const GRANT_KINDS = {
     by: ['patient', 'doctor'],
     body: {
       ...grantFields,
-      shares: boxesShape,
-      terms: linkShape,
-      termsCommitment: idShape,
+      ...sealedFields,
       expiresAtMs: integerShape(1, TIME_MS_MAX),
       request: idOrNull,
     },
+    orWith: { running: objectShape(runningFields) },
+    about: itsPatient,
+  }),
+  /** One more grant under a running one, by any reader. `position` is its place in `RunningGrant.extensions`. */
+  'grant.extend': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.runningGrants,
+    body: { grant: idShape, position: countShape, ...grantFields, ...sealedFields },
     about: itsPatient,
   }),
   'grant.revoke': kind({ by: ['patient', 'doctor'], priority: true, body: { grant: idShape } }),
@@ -120,6 +145,24 @@ export const GRANT_STATE = {
     revokedHeight: heightOrNull,
     revokedBy: idOrNull,
   }),
+  /**
+   * A grant that follows the patient's key generations. It is made in rounds of `parts` grants, one round for each serial
+   * from `serial` on; the grant itself is the first part of the first round, and `extensions` has the rest in order.
+   */
+  runningGrant: at<[grant: Id]>('running-grant', 1).holds(SMALL + GRANT_EXTENSIONS_MAX * 40, {
+    ...runningFields,
+    extensions: listShape(idShape, 0, GRANT_EXTENSIONS_MAX),
+  }),
+  /** The running grant to which an extension belongs. */
+  extended: at<[extension: Id]>('extended', 1).holdsId(),
+  /** A patient's running grants that are not revoked, each with the first serial whose round is not complete. */
+  runningGrants: at<[patient: Id]>('running-grants', 1).holds(RUNNING_GRANTS_MAX * 96, {
+    grants: listShape(
+      objectShape({ grant: idShape, expiresAtMs: timeShape, nextSerial: countShape }),
+      0,
+      RUNNING_GRANTS_MAX,
+    ),
+  }),
   /** A committed access request. */
   access: at<[transaction: Id]>('access', 1).holds(2 * SMALL, {
     id: idShape,
@@ -138,3 +181,37 @@ export const readRequest = GRANT_STATE.request.read;
 export const readOpenRequest = GRANT_STATE.openRequest.read;
 export const readGrant = GRANT_STATE.grant.read;
 export const readAccess = GRANT_STATE.access.read;
+export type RunningGrant = EntryOf<typeof GRANT_STATE.runningGrant>;
+export const readRunningGrant = GRANT_STATE.runningGrant.read;
+
+/** The running grants of a patient that have not ended at `timeMs` of block time. */
+export const readRunningGrants = (
+  get: Get,
+  patient: Id,
+  timeMs: number,
+): EntryOf<typeof GRANT_STATE.runningGrants>['grants'] =>
+  (GRANT_STATE.runningGrants.read(get, patient)?.grants ?? []).filter(
+    ({ expiresAtMs }) => timeMs < expiresAtMs,
+  );
+
+/** The grant that people know a grant or an extension by. */
+export const readRootGrantId = (get: Get, id: Id): Id => GRANT_STATE.extended.read(get, id) ?? id;
+
+/** A grant and its extensions, given the id of any of them. */
+export function readGrantIds(get: Get, id: Id): Id[] {
+  const root = readRootGrantId(get, id);
+  return [root, ...(readRunningGrant(get, root)?.extensions ?? [])];
+}
+
+/** The round and the part that the next extension of a running grant fills. */
+export function nextExtensionOf({
+  serial,
+  parts,
+  extensions,
+}: Pick<RunningGrant, 'serial' | 'parts'> & { readonly extensions: readonly Id[] }): {
+  serial: number;
+  part: number;
+} {
+  const made = extensions.length + 1;
+  return { serial: serial + Math.floor(made / parts), part: made % parts };
+}

@@ -23,7 +23,7 @@ export { Heading, Page, Panel } from './page.tsx';
 export { PatientBanner } from './patient-banner.tsx';
 export { Plot } from './plot.tsx';
 export type { PlotSeries } from './plot-series.ts';
-export { Agreed, CommitLine, ProofLine } from './proof.tsx';
+export { Agreed, CommitLine, GapNotice, ProofLine } from './proof.tsx';
 export { QrCode } from './qr-code.tsx';
 export { Steps } from './steps.tsx';
 export type { Step } from './steps.tsx';

@@ -1,8 +1,26 @@
 import { t } from '../words/translate.ts';
 import { Notice } from './notice.tsx';
 
-/** That an answer is whole; who vouches for it, for those who ask. */
-export function ProofLine(proof: { height: number; signers: number; total: number }) {
+interface Proof {
+  height: number;
+  signers: number;
+  total: number;
+  gap?: 'keys-missing' | 'share-outdated' | 'partial';
+}
+
+/** Warns that records may be missing from what the page shows; nothing when none can be. */
+export function GapNotice({ proof }: { proof: Proof | null }) {
+  if (proof?.gap === undefined) return null;
+  return (
+    <Notice tone="wait" title={t('design.gap')}>
+      <p>{t(`design.gap.${proof.gap}`)}</p>
+    </Notice>
+  );
+}
+
+/** Says that an answer is whole and who vouches for it. It says nothing of one with a gap, see `GapNotice`. */
+export function ProofLine({ gap, ...proof }: Proof) {
+  if (gap !== undefined) return null;
   return (
     <>
       <details class="proof-line">

@@ -91,6 +91,12 @@ export const words = {
   'design.step-of': 'Step {step} of {total}',
   'design.table.sort': 'Sort by {column}',
   'design.table.more': 'Show more ({count} left)',
+  'design.gap': 'Some records may be missing',
+  'design.gap.keys-missing':
+    'This record has entries that you do not have the keys for. The patient or a doctor in charge may be able to open them.',
+  'design.gap.share-outdated':
+    'Records were added that this share does not reach. Ask the person who shared it to share again.',
+  'design.gap.partial': 'Only part of the record was searched.',
   'design.proof': 'Complete, and checked',
   'design.proof.details': 'Proven against block {height}, signed by {signers} of {total} institutions.',
   'design.commit.saved': 'Saved here',

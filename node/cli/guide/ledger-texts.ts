@@ -115,6 +115,10 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalCode, Text>> = {
     'Ask for a new one. What was opened before stays in the list of accesses.',
   ],
   'grant-expired': ['The grant’s time is over.', 'Ask for a new one.'],
+  'too-many-grants': [
+    'The patient has 64 running shares, or this share has been extended as often as it can be.',
+    'End a share that is no longer needed, and share again.',
+  ],
   'threshold-wrong': [
     'The grant asks for fewer proxies than the network demands, or more than there are.',
     'Use the network’s threshold.',

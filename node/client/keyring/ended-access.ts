@@ -35,7 +35,7 @@ const ENDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
 ]);
 
 /** Lines that give a delegate keys of the generation in which they stand. */
-const GRANTS: ReadonlySet<TransactionKind> = new Set<TransactionKind>(['grant.create']);
+const GRANTS: ReadonlySet<TransactionKind> = new Set<TransactionKind>(['grant.create', 'grant.extend']);
 
 /** The newest generation of a patient's keys: when it began, and what her list says since. */
 interface Generation {

@@ -3,7 +3,7 @@ import { unanchored, uploadedOnce } from './anchored-content.ts';
 import type { UnanchoredInit } from './anchored-content.ts';
 import type { OpeningKey } from '#crypto';
 import type { RecordEntry, ReportAction } from '#consensus/ledger';
-import { readRecord, REPORT_RECORDS_MAX, stateKeys } from '#consensus/ledger';
+import { readKitSince, readRecord, REPORT_RECORDS_MAX, stateKeys } from '#consensus/ledger';
 import { ClientError } from '../wire/client-error.ts';
 import { mapConcurrently } from '../wire/concurrency.ts';
 import type { Connection } from '../wire/connection.ts';
@@ -19,6 +19,7 @@ import { openContent, unlessErased, verifiedHeaders } from './opening.ts';
 import type { AnchoredHeader, OpenedRecord } from './opening.ts';
 import { search } from '../search/search.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
+import { isWrittenSince, withGap } from '../search/search-gaps.ts';
 import { placesIn, seedsOf } from '../search/search-places.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
 import { AnsweredUploader } from './unanswered.ts';
@@ -145,11 +146,24 @@ export class Records {
     const seeds = held(categories);
     if (seeds.length === 0 || months?.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     const all = keyring.seeds.map(({ category }) => category);
-    const where =
-      months === undefined ? { seeds, held: held(all) } : { compartments: placesIn(seeds, months) };
-    const found = await search(this.#connection, { ...wanted, ...where }, options);
+    const where = months === undefined ? { seeds } : { compartments: placesIn(seeds, months) };
+    const searched = await search(this.#connection, { ...wanted, ...where, held: held(all) }, options);
+    const found = (await this.#isBehind(patient, options)) ? withGap(searched, 'keys-missing') : searched;
     if (options.reports !== 'openings') await this.#reports.searched(patient, options);
     return found;
+  }
+
+  /** Whether records were written in a generation that this person was not given. */
+  async #isBehind(patient: Uint8Array, options: CallOptions): Promise<boolean> {
+    const { serial, ledgerSerial } = this.#keyrings.status(patient);
+    if (serial >= ledgerSerial) return false;
+    const { get } = await this.#connection.state.read([stateKeys.kitSince(patient, serial + 1)], options);
+    return await isWrittenSince(
+      this.#connection,
+      patient,
+      readKitSince(get, patient, serial + 1) ?? 0,
+      options,
+    );
   }
 
   /** Prefetches, in a few requests, the state that reading these patients' records needs; see `CallOptions.known`. */

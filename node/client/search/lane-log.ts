@@ -41,6 +41,8 @@ export interface LogRecord {
   readonly timeMs: number;
   /** Of the patient's keyring, as the writer had it. */
   readonly kitSerial: number;
+  /** Whether the anchor shows that the record is listed. Parts of files are not, and look like records with few words. */
+  readonly isSurelyListed: boolean;
   /** By which the index has it, of what is provisional. */
   readonly tag?: Uint8Array;
 }

@@ -16,6 +16,7 @@ import type { Connection } from '../wire/connection.ts';
 import { checkAborted } from '../wire/deadline.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import { demand } from '../proven/demand.ts';
+import { TAG_PADDING } from '../records/record-tags.ts';
 import { anchorsOf, certified } from './anchors.ts';
 import type { Heads } from './anchors.ts';
 import { erasurePlace, Erasures } from './erasures.ts';
@@ -245,6 +246,7 @@ export class RecordLogs {
       height,
       timeMs,
       kitSerial,
+      isSurelyListed: record.tags.length > TAG_PADDING,
       ...(provisional ? wholeTagOf(record) : {}),
     }));
     lane.take(

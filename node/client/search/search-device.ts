@@ -4,11 +4,12 @@ import { laneIndexKeysOf, wordsOf } from '#crypto/words';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
-import type { LaneLog } from './lane-log.ts';
+import type { LaneLog, LogRecord } from './lane-log.ts';
 import { isWithoutLog, logsOf } from './record-log.ts';
 import type { RecordLog } from './record-log.ts';
 import type { Hit, SearchResult, SearchTask } from './search.ts';
-import { matchesIn, rowsInPart } from './tag-match.ts';
+import type { SearchGap } from './search-gaps.ts';
+import { matchesIn, rowsInPart, selected } from './tag-match.ts';
 import type { Match, SearchLanes, SearchSeed } from './tag-match.ts';
 import { WrittenPlaces } from './written-places.ts';
 import { searchByQuestions } from './search-questions.ts';
@@ -27,17 +28,15 @@ export async function searchOnDevice(
   task: SearchTask,
   options: CallOptions,
 ): Promise<SearchResult | undefined> {
-  const places = placesFound.get(connection) ?? new Map<string, WrittenPlaces>();
-  placesFound.set(connection, places);
+  const search = { connection, task, written: writtenFor(connection, task) };
   let found: Found;
   try {
-    found =
-      (await recentOn(connection, task, places, options)) ?? (await allOn(connection, task, places, options));
+    found = (await recentOn(search, options)) ?? (await allOn(search, options));
   } catch (error) {
     if (isWithoutLog(error)) return undefined;
     throw error;
   }
-  const { hits, height, streams, lanes, proofs, isWhole } = found;
+  const { hits, height, streams, lanes, proofs, isWhole, gap } = found;
   const streamed =
     streams.length === 0 || task.isByPeople === true
       ? undefined
@@ -48,7 +47,8 @@ export async function searchOnDevice(
   return {
     hits: all.slice(0, task.limit),
     height: Math.min(height, streamed?.height ?? height),
-    complete: isWhole && all.length <= task.limit && (streamed?.complete ?? true),
+    ...(gap === undefined ? {} : { gap }),
+    complete: isWhole && gap === undefined && all.length <= task.limit && (streamed?.complete ?? true),
     lanes: lanes + (streamed?.lanes ?? 0),
     proofs: proofs + (streamed?.proofs ?? 0),
     matched: streamed === undefined ? 'device' : 'questions',
@@ -62,47 +62,56 @@ interface Found extends Pick<RecordLog, 'height' | 'streams'> {
   readonly proofs: number;
   /** Nothing of what was asked for can be missing. */
   readonly isWhole: boolean;
+  readonly gap: SearchGap | undefined;
 }
 
-const foundIn = (
-  { height, streams, lanes, size }: RecordLog,
-  hits: readonly Hit[],
-  isWhole = true,
-): Found => ({
-  hits,
-  height,
-  streams,
-  lanes: lanes.size,
-  proofs: size,
-  isWhole,
-});
+/** A search as the steps below share it. */
+interface Search {
+  readonly connection: Connection;
+  readonly task: SearchTask;
+  /** Where records lie under all the seeds that the searcher holds. */
+  readonly written: WrittenPlaces;
+}
 
-async function allOn(
-  connection: Connection,
-  task: SearchTask,
-  places: Places,
-  options: CallOptions,
-): Promise<Found> {
-  const lanesOf = lanesFor(task, places);
+function foundIn(search: Search, log: RecordLog, hits: readonly Hit[], isWhole = true): Found {
+  const { height, streams, lanes, size } = log;
+  return { hits, height, streams, lanes: lanes.size, proofs: size, isWhole, gap: gapIn(search, log) };
+}
+
+/** What the log shows of records that the searcher's keys do not reach. */
+function gapIn({ connection, task, written }: Search, log: RecordLog): SearchGap | undefined {
+  const { held, isOutOfReach } = task;
+  const lanes = [...log.lanes.values()];
+  if (isOutOfReach && lanes.some(({ records }) => records.some(isOutOfReach))) return 'share-outdated';
+  if (held === undefined) return undefined;
+  const serials = new Set(held.map(({ serial }) => serial));
+  const isLost = (record: LogRecord | undefined): boolean =>
+    record !== undefined &&
+    (record.isSurelyListed || !serials.has(record.kitSerial)) &&
+    !connection.erased.has(toHex(record.id));
+  const hasLost = (lane: LaneLog): boolean =>
+    lane.known === lane.length && written.unlisted(lane).some((sequence) => isLost(lane.records[sequence]));
+  return lanes.some(hasLost) ? 'keys-missing' : undefined;
+}
+
+async function allOn(search: Search, options: CallOptions): Promise<Found> {
+  const { connection, task } = search;
+  const lanesOf = lanesFor(search);
   return await logsOf(connection).read(task.patient, options, (log) => {
     const hits = [...log.lanes.values()].flatMap((lane) =>
       matchesIn(lanesOf(lane), lane.tags, task.terms).map((match) => hitOf(log, lane, match)),
     );
-    return foundIn(log, hits);
+    return foundIn(search, log, hits);
   });
 }
 
 /** Out of the newest part of the log; undefined when that does not say enough, as after an import of old records. */
-async function recentOn(
-  connection: Connection,
-  task: SearchTask,
-  places: Places,
-  options: CallOptions,
-): Promise<Found | undefined> {
+async function recentOn(search: Search, options: CallOptions): Promise<Found | undefined> {
+  const { connection, task, written } = search;
   const { patient, seeds, sinceMs = 0, terms, isFirstLook = false } = task;
-  if (seeds === undefined && isFirstLook) return await partOn(connection, task, options);
+  if (seeds === undefined && isFirstLook) return await partOn(search, options);
   if (sinceMs <= 0 || seeds === undefined) return undefined;
-  const written = writtenBy(patient, seeds, places);
+  const [lanesOf, wanted] = [lanesFor(search), new Set(seeds.map(nameOf))];
   const look = (log: RecordLog): Found | undefined => {
     const hits: Hit[] = [];
     let isWhole = true;
@@ -110,27 +119,30 @@ async function recentOn(
       // Where all of a lane is here, nothing has to be guessed.
       const recent =
         lane.known === lane.length
-          ? { matches: matchesIn(written.of(lane), lane.tags, terms), isWhole: true }
+          ? { matches: matchesIn(lanesOf(lane), lane.tags, terms), isWhole: true }
           : written.recent(lane, lane.since(sinceMs), terms);
       isWhole &&= recent.isWhole;
       if (!isWhole && !isFirstLook) return undefined;
-      hits.push(...recent.matches.map((match) => hitOf(log, lane, match)));
+      const matches = recent.matches.filter(({ compartment }) => wanted.has(nameOf(compartment)));
+      hits.push(...matches.map((match) => hitOf(log, lane, match)));
     }
-    return foundIn(log, hits, isWhole);
+    return foundIn(search, log, hits, isWhole);
   };
   const records = isFirstLook ? NEWEST_RECORDS : Number.POSITIVE_INFINITY;
   return await logsOf(connection).read(patient, options, look, { sinceMs, records });
 }
 
 /** In compartments that were named, out of as much of the log as is here. */
-async function partOn(connection: Connection, task: SearchTask, options: CallOptions): Promise<Found> {
-  const lanesOf = lanesFor(task, new Map());
+async function partOn(search: Search, options: CallOptions): Promise<Found> {
+  const { connection, task } = search;
+  const lanesOf = lanesFor(search);
   const look = (log: RecordLog): Found => {
     const lanes = [...log.lanes.values()];
     const hits = lanes.flatMap((lane) =>
       matchesIn(lanesOf(lane), lane.tags, task.terms, rowsInPart).map((match) => hitOf(log, lane, match)),
     );
     return foundIn(
+      search,
       log,
       hits,
       lanes.every(({ known, length }) => known === length),
@@ -171,22 +183,29 @@ function distinct(hits: readonly Hit[]): Hit[] {
 }
 
 /** The lanes of a writer in which to look: in the compartments that were named, or wherever she has written. */
-function lanesFor(
-  { patient, compartments, seeds = [] }: SearchTask,
-  places: Places,
-): (lane: LaneLog) => SearchLanes {
+function lanesFor({ task: { compartments, seeds = [] }, written }: Search): (lane: LaneLog) => SearchLanes {
   if (compartments !== undefined) {
     const names = compartments.map(({ name }) => name);
     const indexKeys = wordsOf(concatBytes(...compartments.map(({ ix }) => ix)));
     return ({ writer }) => ({ names, keys: laneIndexKeysOf(indexKeys, writer) });
   }
-  const written = writtenBy(patient, seeds, places);
-  return (lane) => written.of(lane);
+  const wanted = new Set(seeds.map(nameOf));
+  return (lane) => {
+    const { names, keys } = written.of(lane);
+    const places = names.flatMap((name, i) => (wanted.has(nameOf(name)) ? [i] : []));
+    return { names: places.flatMap((i) => names[i] ?? []), keys: selected(keys, places) };
+  };
 }
 
-function writtenBy(patient: Uint8Array, seeds: readonly SearchSeed[], places: Places): WrittenPlaces {
-  const name = `${toHex(patient)}/${seeds.map(nameOf).join('/')}`;
-  const written = places.get(name) ?? new WrittenPlaces(seeds);
+/** Kept for each patient, as long as the seeds stay the same. */
+function writtenFor(
+  connection: Connection,
+  { patient, seeds = [], held = seeds }: SearchTask,
+): WrittenPlaces {
+  const places = placesFound.get(connection) ?? new Map<string, WrittenPlaces>();
+  placesFound.set(connection, places);
+  const name = `${toHex(patient)}/${held.map((seed) => `${nameOf(seed)}.${seed.serial}`).join('/')}`;
+  const written = places.get(name) ?? new WrittenPlaces(held);
   places.set(name, written);
   return written;
 }

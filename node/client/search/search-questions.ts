@@ -20,6 +20,8 @@ import type { SearchSeed } from './tag-match.ts';
 const PAGE_FIRST = 4;
 const PAGE_MAX = 64;
 const QUESTION_LENGTHS = [64, 128, 256, STATE_KEYS_MAX] as const;
+/** Keywords of a file's parts and manifest hold a random id, and only the index has them. */
+const FILE_KEYWORD = /^file(?:-manifest)?:[\da-f]+$/;
 const KEY_BYTES = 32;
 /** How far back questions reach when nobody says from when: each month of a life would be thousands of them. */
 const YEARS_ASKED = 10;
@@ -31,6 +33,8 @@ interface Lane {
   /** Position of the term that the keyword belongs to; a range is one term of several keywords. */
   readonly keyword: number;
   readonly key: Uint8Array;
+  /** Looked up in anchors alone, never in the node's index. */
+  readonly isHidden: boolean;
   next: number;
   ended: boolean;
   readonly found: Uint8Array[];
@@ -45,7 +49,7 @@ interface Lane {
  */
 export async function searchByQuestions(
   connection: Connection,
-  { patient, compartments, seeds = [], held = seeds, terms, limit }: SearchTask,
+  { patient, compartments, seeds = [], held = seeds, terms, limit, hidesWords = false }: SearchTask,
   options: CallOptions,
   streams?: readonly Uint8Array[],
 ): Promise<SearchResult> {
@@ -63,8 +67,8 @@ export async function searchByQuestions(
     seeds.some(({ category, generation }) => category === name.category && generation === name.generation);
   const places = (): readonly SearchPlace[] => compartments ?? placesSince(seeds, sinceMs, nowMs);
   const written = told?.lanes.filter(isWanted) ?? everywhere(places(), writers);
-  const anchored = await anchoredWords(connection, { patient, written, terms }, options);
-  const lanes = lanesOf(written, terms);
+  const anchored = await anchoredWords(connection, { patient, written, terms, hidesWords }, options);
+  const lanes = lanesOf(written, terms, hidesWords);
   const read = await readRows(connection, { patient, lanes, limit, anchored }, options);
   const found = intersect(lanes, terms.length);
   const hits = await hitsOf(connection, patient, found.slice(0, limit), options);
@@ -110,7 +114,11 @@ const everywhere = (
 ): readonly WrittenLane[] =>
   compartments.flatMap((compartment) => writers.map((writer) => ({ compartment, writer })));
 
-function lanesOf(written: readonly WrittenLane[], terms: readonly (readonly string[])[]): Lane[] {
+function lanesOf(
+  written: readonly WrittenLane[],
+  terms: readonly (readonly string[])[],
+  hidesWords = false,
+): Lane[] {
   return written.flatMap(({ compartment, writer }) => {
     const ixLane = laneIndexKey(compartment.ix, writer);
     return terms.flatMap((alternatives, keyword) =>
@@ -119,6 +127,7 @@ function lanesOf(written: readonly WrittenLane[], terms: readonly (readonly stri
         writer,
         keyword,
         key: keywordKey(ixLane, text),
+        isHidden: hidesWords && text !== LISTED && !FILE_KEYWORD.test(text),
         next: 0,
         ended: false,
         found: [],
@@ -133,7 +142,12 @@ function lanesOf(written: readonly WrittenLane[], terms: readonly (readonly stri
  */
 async function anchoredWords(
   connection: Connection,
-  { patient, written, terms }: Pick<SearchTask, 'patient' | 'terms'> & { written: readonly WrittenLane[] },
+  {
+    patient,
+    written,
+    terms,
+    hidesWords,
+  }: Pick<SearchTask, 'patient' | 'terms' | 'hidesWords'> & { written: readonly WrittenLane[] },
   options: CallOptions,
 ): Promise<AnchoredWords | undefined> {
   if (terms.flat().every((keyword) => keyword === LISTED)) return undefined;
@@ -143,7 +157,7 @@ async function anchoredWords(
     options,
   );
   const since = (writer: Uint8Array): number =>
-    readWordsSince(get, patient, writer) ?? Number.POSITIVE_INFINITY;
+    hidesWords === true ? 0 : (readWordsSince(get, patient, writer) ?? Number.POSITIVE_INFINITY);
   const lanes = lanesOf(
     written.filter(({ writer }) => Number.isFinite(since(writer))),
     [[LISTED]],
@@ -205,17 +219,22 @@ async function readPage(
     }),
   );
   const keys = wanted.flatMap(({ lane, tag, known }) =>
-    known === undefined ? [stateKeys.index(patient, lane.writer, tag)] : [],
+    known === undefined && !lane.isHidden ? [stateKeys.index(patient, lane.writer, tag)] : [],
   );
-  const proven = await connection.state.read(padded(keys, connection.backend), options);
+  // Not even an empty question: how many there are would show how many records have a hidden word.
+  const proven =
+    keys.length === 0 && lanes.every(({ isHidden }) => isHidden)
+      ? undefined
+      : await connection.state.read(padded(keys, connection.backend), options);
   for (const { lane, tag, known } of wanted) {
     if (lane.ended) continue;
-    const record = known ?? readIndex(proven.get, patient, lane.writer, tag);
+    const record =
+      known ?? (lane.isHidden || !proven ? undefined : readIndex(proven.get, patient, lane.writer, tag));
     if (record === undefined) lane.ended = true;
     else lane.found.push(record);
   }
   for (const lane of lanes) lane.next += size;
-  return { height: proven.height, proofs: wanted.length };
+  return { height: proven?.height ?? Number.POSITIVE_INFINITY, proofs: wanted.length };
 }
 
 /** With keys of nothing, up to one of four lengths: how many lanes and words are asked for does not show. */

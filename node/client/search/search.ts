@@ -3,6 +3,8 @@ import type { CID, CompartmentName, DelegateCompartment } from '#crypto';
 import { rangeFaultOf, searchKeywordsOf, searchTermsOf } from '#node/records';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
+import type { LogRecord } from './lane-log.ts';
+import type { SearchGap } from './search-gaps.ts';
 import type { SearchSeed } from './tag-match.ts';
 import { searchOnDevice } from './search-device.ts';
 import { searchByQuestions } from './search-questions.ts';
@@ -34,13 +36,16 @@ export interface SearchResult {
   readonly height: number;
   /** True when nothing can have been left out of what was asked for. False at `limit`, too. */
   readonly complete: boolean;
+  /** Why it is not `complete`, when searching again would not help. */
+  readonly gap?: SearchGap;
   /** (compartment, writer) rows that were looked through to their end. */
   readonly lanes: number;
   /** What the answer rests on: records whose anchors are proven here, or proven presences and absences of tags. */
   readonly proofs: number;
   /**
    * Where keywords were compared: on this device, so that no node heard of them; or by questions to the node, keyed hashes
-   * whose answers show it which records match. That is so for a node that has no log to give, and for devices that stream.
+   * whose answers show it which records match. That is so for devices that stream. A node that has no log
+   * to give is asked only what lists the records; it hears no word unless the caller chose `matching: 'questions'`.
    */
   readonly matched: 'device' | 'questions';
 }
@@ -56,8 +61,10 @@ export interface SearchInit {
    */
   readonly compartments?: readonly SearchPlace[];
   readonly seeds?: readonly SearchSeed[];
-  /** All that the asker has, beside those to be searched: who can not hold the log knows by them that nothing is missing. */
+  /** All that the asker has, beside those to be searched: a record that none of them lists makes the search incomplete. */
   readonly held?: readonly SearchSeed[];
+  /** For a delegate: whether a record of the log may lie in a compartment that the grant should have and lacks. */
+  readonly isOutOfReach?: (record: Pick<LogRecord, 'height' | 'kitSerial'>) => boolean;
   /** Keywords that must all match; a text is cut as `searchTermsOf` does. `*` lists, `8867-4>=100` is a range. */
   readonly keywords: string | readonly string[];
   /** Beside them, keywords of which one is enough. */
@@ -80,12 +87,14 @@ export interface SearchInit {
 /** What to look for, checked. */
 export interface SearchTask extends Pick<
   SearchInit,
-  'patient' | 'compartments' | 'seeds' | 'held' | 'isByPeople' | 'isFirstLook' | 'matching'
+  'patient' | 'compartments' | 'seeds' | 'held' | 'isOutOfReach' | 'isByPeople' | 'isFirstLook' | 'matching'
 > {
   readonly sinceMs?: number;
   /** Each is met by any of its keywords. */
   readonly terms: readonly (readonly string[])[];
   readonly limit: number;
+  /** No question may depend on a word: a node must gain nothing by withholding the log. */
+  readonly hidesWords?: boolean;
 }
 
 /**
@@ -110,11 +119,12 @@ async function searchFor(
   task: SearchTask,
   options: CallOptions,
 ): Promise<SearchResult> {
-  if ((task.matching ?? connection.matching) === 'device') {
+  const isOnDevice = (task.matching ?? connection.matching) === 'device';
+  if (isOnDevice) {
     const found = await searchOnDevice(connection, task, options);
     if (found !== undefined) return found;
   }
-  const asked = await searchByQuestions(connection, task, options);
+  const asked = await searchByQuestions(connection, { ...task, hidesWords: isOnDevice }, options);
   return { ...asked, hits: asked.hits.filter(({ timeMs }) => timeMs >= (task.sinceMs ?? 0)) };
 }
 
@@ -133,19 +143,7 @@ function termsOf({ keywords, anyOf = [] }: SearchInit): SearchTask['terms'] {
 
 /** @throws ClientError `input-invalid` */
 function taskOf(init: SearchInit): SearchTask {
-  const { patient, compartments, seeds, held, isByPeople, isFirstLook, matching, limit, sinceMs } = init;
-  return {
-    patient,
-    ...(compartments === undefined ? {} : { compartments }),
-    ...(seeds === undefined ? {} : { seeds }),
-    ...(held === undefined ? {} : { held }),
-    ...(isByPeople === undefined ? {} : { isByPeople }),
-    ...(sinceMs === undefined ? {} : { sinceMs }),
-    ...(isFirstLook === undefined ? {} : { isFirstLook }),
-    ...(matching === undefined ? {} : { matching }),
-    terms: termsOf(init),
-    limit: limit ?? Number.POSITIVE_INFINITY,
-  };
+  return { ...init, terms: termsOf(init), limit: init.limit ?? Number.POSITIVE_INFINITY };
 }
 
 /**

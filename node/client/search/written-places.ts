@@ -75,6 +75,7 @@ export class WrittenPlaces {
   readonly #hasLabelsAlone: boolean;
   readonly #periods = new PeriodKeys();
   readonly #written = new WeakMap<TagTable, Written>();
+  readonly #unlisted = new WeakMap<TagTable, { through: number; sequences: readonly number[] }>();
   readonly #recent = new WeakMap<TagTable, Recent>();
   /**
    * By category the first generation whose serial was right: each renewal since was one of the category too, so that no record
@@ -112,6 +113,17 @@ export class WrittenPlaces {
     this.#lookElsewhere(lane, written, open);
     written.through = records.length;
     return written;
+  }
+
+  /** The sequences of the records that none of the seeds lists. All of the lane must be here. */
+  unlisted(lane: WrittenLane): readonly number[] {
+    const { records, tags } = lane;
+    const known = this.#unlisted.get(tags);
+    if (known?.through === records.length) return known.sequences;
+    const listed = new Set(matchesIn(this.of(lane), tags, [[LISTED]]).map(({ sequence }) => sequence));
+    const sequences = records.flatMap((_, sequence) => (listed.has(sequence) ? [] : [sequence]));
+    this.#unlisted.set(tags, { through: records.length, sequences });
+    return sequences;
   }
 
   /**

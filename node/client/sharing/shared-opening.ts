@@ -43,10 +43,15 @@ export interface SharedOpening {
   readonly purposeSalt: Uint8Array;
 }
 
-interface SharedInit {
+/** Hits that one grant or extension opens. */
+export interface SharedHits {
   readonly grant: Grant;
   readonly terms: GrantTerms;
   readonly hits: readonly Hit[];
+}
+
+interface SharedInit {
+  readonly batches: readonly SharedHits[];
   readonly purpose: string;
   /** Committed before; else a request is made. */
   readonly access?: Submitted;
@@ -70,13 +75,14 @@ export async function openSharedHits(
   const salt = connection.backend.random(32);
   const records: OpenedRecord[] = [];
   const batches: Converted[] = [];
+  const total = init.batches.reduce((sum, { hits }) => sum + hits.length, 0);
   for await (const batch of convertedBatches(connection, init, salt, options)) {
     batches.push(batch.converted);
     const opened = await mapConcurrently(batch.wanted, (one, item) =>
       openConverted(connection, one, batch.keys[item], options),
     );
     records.push(...opened.filter((one) => one !== undefined));
-    options.onProgress?.({ what: 'opened', done: records.length, total: init.hits.length });
+    options.onProgress?.({ what: 'opened', done: records.length, total });
   }
   return {
     records,
@@ -117,11 +123,17 @@ async function* convertedBatches(
   options: CallOptions,
 ): AsyncGenerator<ConvertedBatch> {
   const purpose = purposeCommitment(salt, init.purpose);
-  for (let i = 0; i < init.hits.length; i += ACCESS_ITEMS_MAX) {
-    const wanted = await prepare(connection, init, init.hits.slice(i, i + ACCESS_ITEMS_MAX), options);
+  const requests = init.batches.flatMap(({ hits, ...part }) =>
+    Array.from({ length: Math.ceil(hits.length / ACCESS_ITEMS_MAX) }, (_, i) => ({
+      ...part,
+      hits: hits.slice(i * ACCESS_ITEMS_MAX, (i + 1) * ACCESS_ITEMS_MAX),
+    })),
+  );
+  for (const request of requests) {
+    const wanted = await prepare(connection, request, init.access !== undefined, options);
     if (wanted.length === 0) continue;
     const items = wanted.map(({ hit, slot, rekey }) => ({ record: hit.recordId, slot, rekey }));
-    const body = { grant: init.grant.id, items, purpose };
+    const body = { grant: request.grant.id, items, purpose };
     const converted = await convertItems(connection, wanted, body, init.access, options);
     const keys = wanted.map((one, item) => keyFor(connection, converted.grant, converted.honest, item, one));
     yield { wanted, converted, keys };
@@ -255,14 +267,15 @@ async function reportLies(
 /** Header, slot and rekey of each hit that is not erased. @throws ClientError `no-access` when the grant does not cover one. */
 async function prepare(
   connection: Connection,
-  init: SharedInit,
-  hits: readonly Hit[],
+  request: SharedHits,
+  isAskedFor: boolean,
   options: CallOptions,
 ): Promise<Wanted[]> {
-  const granted = new Map(hits.map((hit) => [hit, grantedFor(init, hit)]));
+  const { hits } = request;
+  const granted = new Map(hits.map((hit) => [hit, grantedFor(request, hit)]));
   const anchored = await verifiedHeaders(connection, hits, options);
   // An access that was asked for before names all of them.
-  if (init.access !== undefined && anchored.length < hits.length)
+  if (isAskedFor && anchored.length < hits.length)
     throw new ClientError('not-found', { what: 'erased record' });
   return anchored.map(({ hit, header }) => {
     const found = granted.get(hit);
@@ -273,7 +286,7 @@ async function prepare(
   });
 }
 
-function grantedFor({ grant, terms }: SharedInit, hit: Hit): GrantTerms['compartments'][number] {
+function grantedFor({ grant, terms }: SharedHits, hit: Hit): GrantTerms['compartments'][number] {
   if (!equalBytes(hit.patient, grant.patient))
     throw new ClientError('no-access', { what: 'another patient' });
   const { category, generation, period } = hit.compartment;

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import type { CID, GrantTerms } from '#crypto';
+import type { CID, CompartmentName } from '#crypto';
 import { ACCESS_ITEMS_MAX, readGrant, stateKeys } from '#consensus/ledger';
 import type { Grant, GrantRequest } from '#consensus/ledger';
 import { ClientError } from '../wire/client-error.ts';
@@ -14,19 +14,31 @@ import { search, SEARCH_WINDOW_MS } from '../search/search.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import type { CoveringLetter } from './covering-letter.ts';
 import { openSharedEach, openSharedHits } from './shared-opening.ts';
-import type { SharedOpening } from './shared-opening.ts';
+import type { SharedHits, SharedOpening } from './shared-opening.ts';
 import type { Submitted } from '../wire/submission.ts';
 import { newestRequests } from './requests.ts';
 import type { RequestWay } from './requests.ts';
 import { openNote, storeNote } from '../account/sealed-note.ts';
-import { issueGrant } from './grant-issue.ts';
-import { openGrantTerms } from './grant-terms.ts';
+import { withGap } from '../search/search-gaps.ts';
+import { compartmentText } from './grant-compartments.ts';
+import { coverageIn } from './grant-coverage.ts';
+import { GrantIssuer } from './grant-issue.ts';
+import { ReceivedGrants } from './received-grant.ts';
+import type { GrantPart, ReceivedGrant } from './received-grant.ts';
 
 export interface GrantInit extends Selection {
   readonly delegate: Uint8Array;
   readonly expiresAtMs: number;
   /** Sealed to the delegate; for instance a v3-ActReason code. */
   readonly purpose: string;
+  /**
+   * `true`: the grant also covers the months from now until it expires, and follows the patient's keys when they are renewed.
+   * `false`: it does neither, so it stops reaching new records at the next renewal. By default a grant with the purpose `TREAT`
+   * follows the keys within the months that were named, and any other does not.
+   *
+   * Following the keys needs version 4 of the ledger's rules, and lasts while the issuer is in charge of the patient.
+   */
+  readonly includeNew?: boolean;
   /** t; default the ledger's least threshold, q(n). */
   readonly threshold?: number;
   /** The request that this answers. */
@@ -37,23 +49,21 @@ export interface GrantInit extends Selection {
   readonly letter?: Partial<CoveringLetter>;
 }
 
-/** A grant as its delegate sees it: the ledger's entry and the opened terms. */
-export interface ReceivedGrant {
-  readonly grant: Grant;
-  readonly terms: GrantTerms;
-}
-
 /** Conditional sharing (SCHEME 5): requests, grants, revocations, and reading what was shared. */
 export class Sharing {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   /** When searches under a grant (hex id) were announced last. */
   readonly #announced = new Map<string, number>();
-  readonly #received = new Map<string, GrantTerms>();
+  readonly #issuer: GrantIssuer;
+  readonly #received: ReceivedGrants;
 
   constructor(connection: Connection, keyrings: Keyrings) {
     this.#connection = connection;
     this.#keyrings = keyrings;
+    this.#issuer = new GrantIssuer(connection, keyrings);
+    this.#received = new ReceivedGrants(connection);
+    keyrings.afterRenewal((patient, options) => this.#issuer.extendAll(patient, options));
   }
 
   /** Asks the patient or a custodian; the message is sealed to whom is asked. `request` is the id to answer. */
@@ -123,17 +133,22 @@ export class Sharing {
   }
 
   /**
-   * Grants categories and months to a delegate, in all generations that exist now. Shares go to every institution,
+   * Grants categories and months to a delegate, in all generations that exist now; see `includeNew` for later ones. Shares go to every institution,
    * terms to the delegate; the ledger sees neither categories nor months.
-   * @throws ClientError `no-access`, `input-invalid` above 64 compartments.
+   * @throws ClientError `no-access`, `input-invalid` above 64 compartments, or 2,048 for a grant that follows the keys.
    */
   async grant(init: GrantInit, options: CallOptions = {}): Promise<Submitted & { grant: Uint8Array }> {
-    return await issueGrant(this.#connection, this.#keyrings, init, options);
+    return await this.#issuer.issue(init, options);
   }
 
   /** Grants of a patient, revoked and expired ones too. */
   async grantsOf(patient: Uint8Array, options: CallOptions = {}): Promise<Grant[]> {
     return await this.#grantsIn('grants-of', patient, options);
+  }
+
+  /** The ids of the patient's grants that will reach what is written after her keys are next renewed. */
+  async running(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
+    return await this.#issuer.running(patient, options);
   }
 
   /** Grants to this person. */
@@ -171,12 +186,7 @@ export class Sharing {
    * for every compartment that its re-encryption key is one for it (d * C_0 = A).
    */
   async open(grantId: Uint8Array, options: CallOptions = {}): Promise<ReceivedGrant> {
-    const grant = await this.#grant(grantId, options);
-    const known = this.#received.get(toHex(grantId));
-    if (known) return { grant, terms: known };
-    const terms = await openGrantTerms(this.#connection, grant, options);
-    this.#received.set(toHex(grantId), terms);
-    return { grant, terms };
+    return await this.#received.open(grantId, options);
   }
 
   /**
@@ -194,7 +204,8 @@ export class Sharing {
     this.#announced.set(name, clock.now());
   }
 
-  /** Search in what a grant covers, narrowed to categories and months if given: the same code as the owner's. */
+  /** Search in what a grant covers, narrowed to categories and months if given: the same code as the owner's. It is not
+   * `complete` when some of those are outside the grant, or records were written under keys that the grant does not reach. */
   async search(
     init: {
       grant: Uint8Array;
@@ -204,14 +215,35 @@ export class Sharing {
     options: CallOptions = {},
   ): Promise<SearchResult> {
     const { grant: id, categories, months, ...wanted } = init;
-    const { grant, terms } = await this.open(id, options);
+    const { grant, terms, mayMissRecords } = await this.#received.openToSearch(id, options);
     const compartments = terms.compartments
       .map(({ compartment }) => compartment)
       .filter(({ name }) => categories?.includes(name.category) ?? true)
       .filter(({ name }) => months?.includes(name.period) ?? true);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'outside the grant' });
     await this.#announceSearch(grant.id, options);
-    return await search(this.#connection, { ...wanted, patient: grant.patient, compartments }, options);
+    const { serial = 0, emptyAtHeight = Number.POSITIVE_INFINITY } = coverageIn(terms.keywords);
+    const found = await search(
+      this.#connection,
+      {
+        ...wanted,
+        patient: grant.patient,
+        compartments,
+        // A writer who was slow to learn of a new generation may have filled a compartment that was left out as empty.
+        isOutOfReach: ({ height, kitSerial }) => height > emptyAtHeight && kitSerial < serial,
+      },
+      options,
+    );
+    // After the search, so that a generation that began meanwhile is seen.
+    if (await mayMissRecords()) return withGap(found, 'share-outdated');
+    // Only an otherwise complete search says `not-shared`, so that a caller who expects that can ignore it.
+    return !found.complete ||
+      isAllShared(
+        compartments.map(({ name }) => name),
+        init,
+      )
+      ? found
+      : withGap(found, 'not-shared');
   }
 
   /**
@@ -228,9 +260,18 @@ export class Sharing {
     const { hits, access } = init;
     if (access && hits.length > ACCESS_ITEMS_MAX)
       throw new ClientError('input-invalid', { what: 'more hits than one request' });
-    const asked = access ? { access } : {};
     const purpose = init.purpose ?? received.terms.purpose;
-    return await openSharedHits(this.#connection, { ...received, hits, purpose, ...asked }, options);
+    const batches = byPart(received, hits);
+    if (access && batches.length > 1)
+      throw new ClientError('input-invalid', { what: 'hits of more than one grant' });
+    const opening = await openSharedHits(
+      this.#connection,
+      { batches, purpose, ...(access ? { access } : {}) },
+      options,
+    );
+    const places = new Map(hits.map((hit, i) => [hit, i]));
+    const records = opening.records.toSorted((a, b) => (places.get(a.hit) ?? 0) - (places.get(b.hit) ?? 0));
+    return { ...opening, records };
   }
 
   /** As `openShared`, one record after the other: for what is too large to be held together. */
@@ -240,7 +281,7 @@ export class Sharing {
   ): AsyncGenerator<OpenedRecord> {
     const received = await this.open(init.grant, options);
     const { purpose } = received.terms;
-    yield* openSharedEach(this.#connection, { ...received, hits: init.hits, purpose }, options);
+    yield* openSharedEach(this.#connection, { batches: inOrder(received, init.hits), purpose }, options);
   }
 
   async #grant(id: Uint8Array, options: CallOptions): Promise<Grant> {
@@ -249,4 +290,45 @@ export class Sharing {
     if (!grant) throw new ClientError('not-found', { what: 'grant', id: toHex(id) });
     return grant;
   }
+}
+
+/** Whether each of the named categories is shared in each of the named months. */
+function isAllShared(
+  shared: readonly CompartmentName[],
+  named: { readonly categories?: readonly string[]; readonly months?: readonly string[] },
+): boolean {
+  const byCategory = Map.groupBy(shared, ({ category }) => category);
+  return (named.categories ?? [...byCategory.keys()]).every((category) => {
+    const periods = new Set(byCategory.get(category)?.map(({ period }) => period));
+    return periods.size > 0 && (named.months ?? []).every((month) => periods.has(month));
+  });
+}
+
+/** The part that opens each hit; the grant itself where none does, which then refuses it. */
+function partFinder({ parts, grant, terms }: ReceivedGrant): (hit: Hit) => GrantPart {
+  const places = new Map(
+    parts
+      .toReversed()
+      .flatMap((part) =>
+        part.terms.compartments.map(({ compartment }) => [compartmentText(compartment.name), part] as const),
+      ),
+  );
+  const root = parts[0] ?? { grant, terms };
+  return ({ compartment }) => places.get(compartmentText(compartment)) ?? root;
+}
+
+/** One batch for each part, so that there are as few access requests as possible. */
+const byPart = (received: ReceivedGrant, hits: readonly Hit[]): SharedHits[] =>
+  [...Map.groupBy(hits, partFinder(received))].map(([part, some]) => ({ ...part, hits: some }));
+
+/** Batches that keep the order of the hits. */
+function inOrder(received: ReceivedGrant, hits: readonly Hit[]): SharedHits[] {
+  const partOf = partFinder(received);
+  const batches: (GrantPart & { hits: Hit[] })[] = [];
+  for (const hit of hits) {
+    const [part, last] = [partOf(hit), batches.at(-1)];
+    if (last?.grant === part.grant) last.hits.push(hit);
+    else batches.push({ ...part, hits: [hit] });
+  }
+  return batches;
 }

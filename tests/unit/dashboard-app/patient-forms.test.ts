@@ -49,6 +49,7 @@ describe('the share wizard', () => {
       withUndated: true,
       purpose: 'TREAT',
       until: '2026-12-22',
+      includeNew: true,
       message: '',
     });
   });

@@ -74,7 +74,7 @@ function Wizard({
   };
   const [patient, setPatient] = useState(initial.patient);
   const submit = async (values: Values): Promise<void> => {
-    const input = { ...shareInputOf(values, request), patient: values.patient };
+    const input = { ...shareInputOf(values, request, nowMs), patient: values.patient };
     const signed = await delegate.run(input);
     if (signed !== undefined) setDone(signed);
   };

@@ -97,6 +97,7 @@ function Line(props: {
           {t('doctor.requests.about')} <Data>{personText(one.patientName, one.patient)}</Data>
         </span>
         <span>{one.purpose === '' ? t('design.unknown') : purposeName(one.purpose)}</span>
+        {one.includesNew ? <span>{t('doctor.delegations.includes-new')}</span> : null}
         {one.state === 'revoked' ? null : (
           <span>
             {t('doctor.granted.until')} <Time atMs={one.expiresAtMs} />

@@ -38,7 +38,11 @@ export function Page() {
                 <p class="soft">{t('doctor.home.unopened')}</p>
               </>
             )}
-            {view.isLooking || view.proof === null ? null : <ProofLine {...view.proof} />}
+            {view.isLooking ||
+            view.proof === null ||
+            view.work?.some(({ isIncomplete }) => isIncomplete) === true ? null : (
+              <ProofLine {...view.proof} />
+            )}
           </>
         )}
       </Ready>
@@ -143,12 +147,13 @@ function WorkList({ work }: { work: readonly WorkLine[] }) {
           id: 'fresh',
           label: t('doctor.column.fresh'),
           sort: ({ fresh }) => fresh,
-          cell: ({ fresh, categories }) =>
-            fresh === 0 ? (
+          cell: ({ fresh, categories, isIncomplete }) =>
+            fresh === 0 && !isIncomplete ? (
               t('design.none')
             ) : (
               <>
-                {t('doctor.home.fresh', { count: fresh })}
+                {fresh === 0 ? null : t('doctor.home.fresh', { count: fresh })}
+                {isIncomplete ? <Tag tone="wait">{t('design.gap')}</Tag> : null}
                 <div class="soft small">{categoryNames(categories)}</div>
               </>
             ),

@@ -5,6 +5,7 @@ import {
   Panel,
   PatientBanner,
   Plot,
+  GapNotice,
   ProofLine,
   SelectField,
 } from '../../design/index.ts';
@@ -53,13 +54,14 @@ export function MeasuredPage(props: {
 
 /** Everything that was found, under whose it is; `children` stand where there is nothing. */
 export function Measured({ page, children }: { page: SeriesPage; children?: ComponentChildren }) {
-  const { banner, found, proof, isComplete } = page;
+  const { banner, found, proof } = page;
   return (
     <>
       <PatientBanner banner={banner} />
+      <GapNotice proof={proof} />
       {found.length === 0 ? <Empty title={t('record.series.empty')}>{children}</Empty> : null}
       <Plots found={found} />
-      {isComplete ? <ProofLine {...proof} /> : <p>{t('record.list.incomplete')}</p>}
+      <ProofLine {...proof} />
     </>
   );
 }

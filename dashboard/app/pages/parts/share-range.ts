@@ -11,6 +11,8 @@ export interface ShareValues {
   purpose: string;
   /** `2026-12-22`. */
   until: string;
+  /** Also what is written from now until then. It counts only where `reachesNow`. */
+  includeNew: boolean;
   /** To the person who gets it. */
   message: string;
 }
@@ -25,17 +27,37 @@ const DEFAULT_DAYS = 30;
 export function defaultShare(nowMs: number): ShareValues {
   const [to = '', from = ''] = recentMonthsOf(nowMs, 2);
   const until = new Date(nowMs + DEFAULT_DAYS * DAY_MS).toISOString().slice(0, 10);
-  return { delegate: '', categories: [], from, to, withUndated: true, purpose: 'TREAT', until, message: '' };
+  return {
+    delegate: '',
+    categories: [],
+    from,
+    to,
+    withUndated: true,
+    purpose: 'TREAT',
+    until,
+    includeNew: true,
+    message: '',
+  };
 }
 
 /** A share with this person, and what it is most likely for: a researcher treats nobody. */
 export const sharedWith = (
   recipients: readonly { id: string; role: string }[],
   delegate: string,
-): Pick<ShareValues, 'delegate' | 'purpose'> => ({
+): Pick<ShareValues, 'delegate' | 'purpose' | 'includeNew'> => ({
   delegate,
-  purpose: recipients.find(({ id }) => id === delegate)?.role === 'researcher' ? 'HRESCH' : 'TREAT',
+  ...sharedFor(recipients.find(({ id }) => id === delegate)?.role === 'researcher' ? 'HRESCH' : 'TREAT'),
 });
+
+/** Treatment includes new records unless the person says otherwise; other purposes only if she asks for it. */
+export const sharedFor = (purpose: string): Pick<ShareValues, 'purpose' | 'includeNew'> => ({
+  purpose,
+  includeNew: purpose === 'TREAT',
+});
+
+/** Whether the months go up to the present one. A share of an earlier period has no new records to include. */
+export const reachesNow = ({ to }: ShareValues, nowMs: number): boolean =>
+  to >= new Date(nowMs).toISOString().slice(0, 7);
 
 /** The last months, newest first. */
 export function recentMonthsOf(nowMs: number, count: number): string[] {

@@ -7,7 +7,14 @@ import { listText, manner } from '../../words/manner.ts';
 import { t } from '../../words/translate.ts';
 import { personText } from './names.ts';
 import { periodText } from './share-period.ts';
-import { compartmentsIn, monthsIn, recentMonthsOf, sharedWith } from './share-range.ts';
+import {
+  compartmentsIn,
+  monthsIn,
+  reachesNow,
+  recentMonthsOf,
+  sharedFor,
+  sharedWith,
+} from './share-range.ts';
 import type { ShareValues } from './share-range.ts';
 
 const PURPOSES = ['TREAT', 'HRESCH', 'PATRQT', 'FAMRQT'] as const;
@@ -152,7 +159,7 @@ function whyStep(nowMs: number): Step<ShareValues> {
           name="purpose"
           label={t('sharing.new.purpose')}
           value={values.purpose}
-          onChange={(purpose) => set({ purpose })}
+          onChange={(purpose) => set(sharedFor(purpose))}
           choices={PURPOSES.map((value) => ({ value: value as string, label: purposeName(value) }))}
         />
         <DateField
@@ -165,6 +172,16 @@ function whyStep(nowMs: number): Step<ShareValues> {
           max={day(366)}
           onInput={(until) => set({ until })}
         />
+        {reachesNow(values, nowMs) ? (
+          <CheckboxesField
+            name="includeNew"
+            label={t('sharing.new.later.label')}
+            hint={t('sharing.new.later.hint')}
+            values={values.includeNew ? ['yes'] : []}
+            onChange={(chosen) => set({ includeNew: chosen.length > 0 })}
+            choices={[{ value: 'yes', label: t('sharing.new.later') }]}
+          />
+        ) : null}
         <TextArea
           name="message"
           label={t('sharing.new.message')}
@@ -176,21 +193,30 @@ function whyStep(nowMs: number): Step<ShareValues> {
         />
       </>
     ),
-    answers: ({ purpose, until, message }) => [
-      { label: t('sharing.new.purpose'), value: purposeName(purpose) },
-      { label: t('sharing.new.until'), value: dateText(Date.parse(`${until}T00:00:00Z`), 'UTC') },
-      ...(message.trim() === '' ? [] : [{ label: t('sharing.new.message'), value: message.trim() }]),
-    ],
+    answers: (values) => {
+      const { purpose, until, includeNew, message } = values;
+      const isIncluded = includeNew && reachesNow(values, nowMs);
+      return [
+        { label: t('sharing.new.purpose'), value: purposeName(purpose) },
+        { label: t('sharing.new.until'), value: dateText(Date.parse(`${until}T00:00:00Z`), 'UTC') },
+        {
+          label: t('sharing.new.later.label'),
+          value: t(isIncluded ? 'sharing.later.yes' : 'sharing.later.no'),
+        },
+        ...(message.trim() === '' ? [] : [{ label: t('sharing.new.message'), value: message.trim() }]),
+      ];
+    },
   };
 }
 
 /** What the call takes. It ends with the last minute of the day, where the person is. */
-export function shareInputOf(values: ShareValues, request: string | undefined) {
+export function shareInputOf(values: ShareValues, request: string | undefined, nowMs: number) {
   return {
     delegate: values.delegate,
     categories: values.categories,
     months: monthsIn(values),
     purpose: values.purpose,
+    includeNew: values.includeNew && reachesNow(values, nowMs),
     message: values.message,
     expiresAtMs: new Date(`${values.until}T23:59:00`).getTime(),
     ...(request === undefined ? {} : { request }),

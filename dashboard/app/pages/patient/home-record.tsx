@@ -1,4 +1,4 @@
-import { PatientBanner } from '../../design/index.ts';
+import { GapNotice, PatientBanner } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { Appointments } from '../parts/appointments.tsx';
 import { Ready } from '../parts/ready.tsx';
@@ -8,7 +8,14 @@ export function HomeRecord() {
   const holds = useCall('record.holds', { patient: '' });
   return (
     <>
-      <Ready state={holds}>{({ banner }) => <PatientBanner banner={banner} />}</Ready>
+      <Ready state={holds}>
+        {({ banner, proof }) => (
+          <>
+            <PatientBanner banner={banner} />
+            <GapNotice proof={proof} />
+          </>
+        )}
+      </Ready>
       {/* They take the whole log: who she is and what she does not bear go first. */}
       {holds.kind === 'ready' && holds.value.banner.gap !== 'coming' ? (
         <Appointments base="/patient" isAlone />

@@ -36,7 +36,7 @@ function Wizard({ recipients }: { recipients: readonly Recipient[] }) {
   const request = asked.get('request') ?? undefined;
   const initial = { ...defaultShare(nowMs), ...sharedWith(recipients, asked.get('to') ?? '') };
   const submit = async (values: ShareValues): Promise<void> => {
-    const signed = await share.run(shareInputOf(values, request));
+    const signed = await share.run(shareInputOf(values, request, nowMs));
     if (signed !== undefined) setDone(signed);
   };
   if (done !== undefined) return <Shared {...done} />;

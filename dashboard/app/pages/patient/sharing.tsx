@@ -119,6 +119,14 @@ function GrantPanel({
           ...(grant.months.length === 0
             ? []
             : [{ label: t('sharing.new.months'), value: periodText(grant) }]),
+          ...(grant.state === 'running'
+            ? [
+                {
+                  label: t('sharing.new.later.label'),
+                  value: t(grant.includesNew ? 'sharing.later.yes' : 'sharing.later.no'),
+                },
+              ]
+            : []),
           ...(grant.purpose === ''
             ? []
             : [{ label: t('patient.sharing.why'), value: purposeName(grant.purpose) }]),

@@ -1,6 +1,6 @@
 import './record.css';
 import type { ComponentChildren } from 'preact';
-import { PatientBanner, ProofLine, Tabs } from '../../design/index.ts';
+import { GapNotice, PatientBanner, ProofLine, Tabs } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { HoldsView } from '../../worker/record/holding.ts';
 import { categoryName } from '../../words/clinical/names.ts';
@@ -40,6 +40,7 @@ export function RecordChart(props: {
         {(holds) => (
           <>
             <PatientBanner banner={holds.banner} />
+            <GapNotice proof={holds.proof} />
             <Tabs
               label={t('record.parts')}
               tabs={[

@@ -98,7 +98,7 @@ export function Listed(props: { place: Place; category: string; words?: string }
                     <p>{t('record.list.no-words.text')}</p>
                   </Empty>
                 )}
-                <ProofLine {...chart.proof} />
+                {chart.isComplete ? <ProofLine {...chart.proof} /> : <p>{t('record.list.incomplete')}</p>}
               </>
             )}
             {chart.wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}

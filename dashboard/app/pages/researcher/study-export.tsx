@@ -127,6 +127,9 @@ function rowsOf(made: Exported): SummaryRow[] {
     },
     { label: t('researcher.made.refused'), value: number(made.refused + made.notFhir) },
     { label: t('researcher.made.accesses'), value: number(made.accesses) },
+    ...(made.incomplete === 0
+      ? []
+      : [{ label: t('researcher.made.incomplete'), value: number(made.incomplete) }]),
     ...(made.withoutNodes.length === 0
       ? []
       : [

@@ -99,6 +99,8 @@ const refusals = {
   'refusal.grant-revoked.action': 'قدّم طلبا جديدا إن كنت ما زلت تحتاج إلى رؤيته.',
   'refusal.grant-expired': 'انتهت هذه المشاركة: مضى يومها الأخير.',
   'refusal.grant-expired.action': 'قدّم طلبا جديدا إن كنت ما زلت تحتاج إلى رؤيته.',
+  'refusal.too-many-grants':
+    'المشاركات التي تشمل السجلات الجديدة كثيرة جدا. أوقف مشاركة لم تعد لازمة ثم حاول مجددا.',
   'refusal.threshold-wrong': OUR_MISTAKE,
   'refusal.commitments-wrong': OUR_MISTAKE,
   'refusal.shares-wrong': OUR_MISTAKE,

@@ -215,6 +215,8 @@ export const words = {
   'refusal.grant-revoked.action': 'Ask with a new request if you still need to see it.',
   'refusal.grant-expired': 'This share has ended: its last day is over.',
   'refusal.grant-expired.action': 'Ask with a new request if you still need to see it.',
+  'refusal.too-many-grants':
+    'Too many shares include new records. Stop one that is no longer needed, then try again.',
   'refusal.threshold-wrong': OUR_MISTAKE,
   'refusal.commitments-wrong': OUR_MISTAKE,
   'refusal.shares-wrong': OUR_MISTAKE,

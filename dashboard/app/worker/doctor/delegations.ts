@@ -25,7 +25,8 @@ export async function delegations(context: WorkerContext): Promise<Delegation[]>
         ({ issuer }) => toHex(issuer) === own,
       );
       if (grants.length === 0) return [];
-      const [person, terms, names] = await Promise.all([
+      const [running, person, terms, names] = await Promise.all([
+        client.sharing.running(patient, self.options),
         hasKeys ? personOrNothing(self) : UNNAMED,
         hasKeys ? termsOnRecord(self) : new Map<string, never>(),
         namesOf(
@@ -34,7 +35,7 @@ export async function delegations(context: WorkerContext): Promise<Delegation[]>
           self.options,
         ),
       ]);
-      return sharesIn(grants, terms, names).map((share) => ({
+      return sharesIn(grants, terms, names, running).map((share) => ({
         ...share,
         patient: toHex(patient),
         patientName: person.name,

@@ -28,6 +28,8 @@ interface News {
   categories: string[];
   /** Until then what is new stays new. */
   untilMs: number | null;
+  /** There may be more than was counted. */
+  isIncomplete: boolean;
 }
 
 export type WorkLine = PatientLine & News;
@@ -87,8 +89,10 @@ async function newsOf({ client, patient, options }: Self): Promise<News> {
   const isNew = ({ timeMs, amendedBy }: Hit): boolean => timeMs >= newMs && amendedBy === null;
   // Of a long life the newest part is enough: nothing of these months was anchored before them.
   const init = { patient, categories: CATEGORIES, sinceMs: Date.now() - LISTED_MS } as const;
+  let isIncomplete = false;
   const find = async (keywords: string): Promise<Hit[]> => {
-    const { hits } = await client.records.search({ ...init, keywords }, options);
+    const { hits, complete } = await client.records.search({ ...init, keywords }, options);
+    isIncomplete ||= !complete;
     return hits.filter(({ compartment }) => months.includes(compartment.period));
   };
   try {
@@ -96,6 +100,7 @@ async function newsOf({ client, patient, options }: Self): Promise<News> {
     const fresh = all.filter(isNew);
     const abnormal = fresh.length === 0 ? [] : await find('flag:abnormal');
     return {
+      isIncomplete,
       fresh: fresh.length,
       abnormal: abnormal.filter(isNew).length,
       newestMs: all.reduce<number | null>((max, { timeMs }) => Math.max(max ?? 0, timeMs), null),
@@ -109,6 +114,6 @@ async function newsOf({ client, patient, options }: Self): Promise<News> {
     // `record-invalid`: the keys lie there, sealed to those that this doctor had before. One patient hides no other.
     const isClosed = error instanceof ClientError && ['no-access', 'record-invalid'].includes(error.code);
     if (!isClosed) throw error;
-    return { fresh: 0, abnormal: 0, newestMs: null, categories: [], untilMs: null };
+    return { fresh: 0, abnormal: 0, newestMs: null, categories: [], untilMs: null, isIncomplete: true };
   }
 }

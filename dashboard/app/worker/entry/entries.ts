@@ -61,7 +61,8 @@ export async function saveEntry(context: WorkerContext, input: SaveEntry): Promi
     const resource = keyEntryResource(input.entry, by);
     // Checked by the schema of its type.
     const bytes = encodeResource(resource as unknown as Authored<'Condition'>);
-    return [prepared(self, { bytes, resource })];
+    // Filed under today, when it holds: under the month of its onset, a running share would miss an allergy since 2010.
+    return [prepared(self, { bytes, resource, month: by.now.slice(0, 7) })];
   };
   const [written] = await saveForm(client, { patient: self.patient, input: input.entry }, make, options);
   keepSummary(self);

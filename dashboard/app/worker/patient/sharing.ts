@@ -41,7 +41,11 @@ export interface RequestLine {
 export async function grants(context: WorkerContext): Promise<GrantLine[]> {
   const self = selfOf(context);
   const { client, patient, options } = self;
-  const [all, terms] = await Promise.all([client.sharing.grantsOf(patient, options), termsOnRecord(self)]);
+  const [all, running, terms] = await Promise.all([
+    client.sharing.grantsOf(patient, options),
+    client.sharing.running(patient, options),
+    termsOnRecord(self),
+  ]);
   const ids = all.flatMap(({ delegate, issuer }) => [toHex(delegate), toHex(issuer)]);
   const [names, roles] = await Promise.all([namesOf(client, ids, options), rolesOf(self, ids)]);
   const studyOf = async ({ id, delegate, state }: GivenShare): Promise<Study | null> => {
@@ -50,7 +54,7 @@ export async function grants(context: WorkerContext): Promise<GrantLine[]> {
     // A share is listed, and can be taken back, also when its request went to a doctor or can not be read.
     return asked === null ? null : await studyAskedIn(client, toHex(asked), options).catch(() => null);
   };
-  const lines = await mapConcurrently(sharesIn(all, terms, names), async (share) => ({
+  const lines = await mapConcurrently(sharesIn(all, terms, names, running), async (share) => ({
     ...share,
     study: await studyOf(share),
     delegateRole: roles.get(share.delegate) ?? '',

@@ -3,7 +3,7 @@ import type { Hit, OpenedRecord, PhrClient, SearchResult } from '#node/client';
 import { ClientError } from '#node/client';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#node/records';
 import type { Self } from '../self.ts';
-import { proofAt } from './proof.ts';
+import { proofOf } from './proof.ts';
 import type { ProofView } from './proof.ts';
 import { idOf } from '../directory.ts';
 
@@ -23,7 +23,7 @@ export interface ChartInit {
   isFirstLook?: boolean;
 }
 
-export type Found = Pick<SearchResult, 'hits' | 'height' | 'complete' | 'matched'>;
+export type Found = Pick<SearchResult, 'hits' | 'height' | 'complete' | 'gap' | 'matched'>;
 
 /** Opened once in the life of a sign-in: a record never changes, and the keys go with the worker. */
 const opened = new WeakMap<PhrClient, Map<string, OpenedRecord>>();
@@ -50,9 +50,9 @@ export async function recordsOf(
   self: Self,
   init: ChartInit,
 ): Promise<{ records: OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
-  const { hits, height, complete } = await hitsOf(self, init);
-  const records = await openAll(self, hits);
-  return { records, proof: await proofAt(self.client, height, self.options), isComplete: complete };
+  const found = await hitsOf(self, init);
+  const records = await openAll(self, found.hits);
+  return { records, proof: await proofOf(self.client, found, self.options), isComplete: found.complete };
 }
 
 /** Opens what was not opened before; what was is reported again once its audit line is an hour old. */
@@ -86,10 +86,13 @@ export async function hitsOf({ client, patient, share, options }: Self, init: Ch
     return await (share?.search({ ...init, keywords }, options) ??
       client.records.search({ ...init, patient, categories, keywords }, options));
   } catch (error) {
-    // Nothing was ever written in these categories, so that there are no keys yet; or they are not shared.
     if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
     const { height } = await client.head(options);
-    return { hits: [], height, complete: true, matched: 'device' };
+    const nothing = { hits: [], height, matched: 'device' } as const;
+    // The page of a share says what it covers. Anybody else lacks the keys, and knows nothing of what is there.
+    return share === undefined
+      ? { ...nothing, complete: false, gap: 'keys-missing' }
+      : { ...nothing, complete: true };
   }
 }
 

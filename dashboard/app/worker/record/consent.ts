@@ -1,4 +1,5 @@
 import { toHex } from '#crypto';
+import { monthsUntil } from '#node/client';
 import type { CoveringLetter } from '#node/client';
 import { consentRecord, studyPurpose } from '#node/records';
 import { idOf } from '../directory.ts';
@@ -17,6 +18,8 @@ export interface ShareInput {
   months: string[];
   purpose: string;
   expiresAtMs: number;
+  /** Also what is written until it ends. */
+  includeNew?: boolean;
   /** For the delegate alone; empty when there is nothing to say. */
   message: string;
   request?: string;
@@ -32,16 +35,17 @@ export async function grantOnRecord(
   input: ShareInput,
 ): Promise<{ grant: string; height: number; isOnRecord: boolean }> {
   const { client, patient, options } = self;
-  const { categories, months, purpose, expiresAtMs, request } = input;
+  const { categories, purpose, expiresAtMs, request, includeNew = false } = input;
+  const months = [...new Set([...input.months, ...(includeNew ? monthsUntil(Date.now(), expiresAtMs) : [])])];
   const letter = await letterFor(self, input);
-  const further = purpose === 'HRESCH' ? [] : await heldBefore(self, input);
+  const further = purpose === 'HRESCH' ? [] : await heldBefore(self, { ...input, months });
   // The researcher's pages list and export a share under the study that its purpose names.
   const study =
     purpose === 'HRESCH' && request !== undefined ? await studyAskedIn(client, request, options) : null;
   const why = study === null ? purpose : studyPurpose(study);
-  const share = { name: toHex(patient) + JSON.stringify(input), categories, months, further };
+  const share = { name: toHex(patient) + JSON.stringify(input), categories, months, further, includeNew };
   const signed = await grantParts(client, share, async (part, first) => {
-    const init = { patient, delegate: idOf(input.delegate), ...part, purpose: why, expiresAtMs };
+    const init = { patient, delegate: idOf(input.delegate), ...part, purpose: why, expiresAtMs, includeNew };
     if (first !== undefined)
       return await client.sharing.grant({ ...init, letter: { partOf: toHex(first.grant) } }, options);
     const answered = request === undefined ? {} : { request: idOf(request) };

@@ -35,6 +35,7 @@ export async function keptPage<T extends Proven>(
   if (last?.mark === mark)
     return { ...last.page, proof: await proofAt(client, (await client.head(options)).height, options) };
   const page = await make();
-  if (page.proof !== null) keepView(client, name, { mark, page } satisfies Kept<T>);
+  if (page.proof !== null && page.proof.gap === undefined)
+    keepView(client, name, { mark, page } satisfies Kept<T>);
   return page;
 }

@@ -14,7 +14,7 @@ import { namesOf } from '../directory.ts';
 import type { Self } from '../self.ts';
 import { hitsOf, openAll, openedOf } from './chart.ts';
 import { groundFor, holdsFor } from './holding.ts';
-import { proofAt } from './proof.ts';
+import { proofOf } from './proof.ts';
 import type { ProofView } from './proof.ts';
 import { resourceIn, viewOf } from './read.ts';
 import { meantAmong, searchFor } from './search.ts';
@@ -99,7 +99,7 @@ export async function chartOf(
   const frame = {
     similar,
     left: found.hits.length - hits.length,
-    proof: await proofAt(client, found.height, options),
+    proof: await proofOf(client, found, options),
     isComplete: found.complete,
     wasAsked: keywords.length > 0 && found.matched === 'questions',
   };

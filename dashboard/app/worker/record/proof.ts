@@ -1,4 +1,4 @@
-import type { CallOptions, PhrClient } from '#node/client';
+import type { CallOptions, PhrClient, SearchResult } from '#node/client';
 import { institutionsOf } from '../institutions.ts';
 
 /** That an answer is whole: the block against which every part of it was proven, and who signed that block. */
@@ -6,6 +6,8 @@ export interface ProofView {
   height: number;
   signers: number;
   total: number;
+  /** Why the answer is not whole after all; absent when it is. */
+  gap?: 'keys-missing' | 'share-outdated' | 'partial';
 }
 
 /** Who signed a block, from its verified certificate. */
@@ -13,4 +15,14 @@ export async function proofAt(client: PhrClient, height: number, options: CallOp
   const total = institutionsOf(client).length;
   if (height === 0) return { height, signers: total, total };
   return { height, signers: await client.chain.signers(height, options), total };
+}
+
+/** The proof of a search, which says so when the search may have missed records. */
+export async function proofOf(
+  client: PhrClient,
+  { height, complete, gap }: Pick<SearchResult, 'height' | 'complete' | 'gap'>,
+  options: CallOptions,
+): Promise<ProofView> {
+  const proof = await proofAt(client, height, options);
+  return complete ? proof : { ...proof, gap: gap === undefined || gap === 'not-shared' ? 'partial' : gap };
 }

@@ -10,7 +10,7 @@ import { keptPage } from './kept-page.ts';
 import { chartOf, linesOf } from './lines.ts';
 import type { Chart, ListInput, RecordLine } from './lines.ts';
 import { newestOf } from './newest.ts';
-import { proofAt } from './proof.ts';
+import { proofOf } from './proof.ts';
 import type { ProofView } from './proof.ts';
 import { seriesRecord, VITAL_CATEGORIES, vitalsIn } from './reading.ts';
 import type { VitalView } from './reading.ts';
@@ -48,14 +48,15 @@ export async function latest(context: WorkerContext, whose: Whose): Promise<Late
 async function latestOf(self: Self): Promise<LatestView> {
   const { client, share, options } = self;
   const months = recentMonths(LATEST_MONTHS, share?.newestMs ?? Date.now());
-  const { hits, height } = await hitsOf(self, { categories: VITAL_CATEGORIES, months });
+  const found = await hitsOf(self, { categories: VITAL_CATEGORIES, months });
+  const { hits } = found;
   const records = await openAll(self, (await share?.thinned(hits, LATEST_OF_DEVICE, options)) ?? hits);
   const ground = await groundFor(self, records);
   const tests = records.filter(({ hit }) => hit.compartment.category === 'laboratory');
   return {
     vitals: vitalsIn(seriesOf(records.map(seriesRecord), ground)),
     results: resultViews(tests, ground),
-    proof: await proofAt(client, height, options),
+    proof: await proofOf(client, found, options),
   };
 }
 

@@ -77,7 +77,9 @@ function wordsOfRecord(record: OpenedRecord): string[] {
 
 function inBoth(one: Found, other: Found): Found {
   const ids = new Set(other.hits.map(({ recordId }) => toHex(recordId)));
+  const gap = one.gap ?? other.gap;
   return {
+    ...(gap === undefined ? {} : { gap }),
     hits: one.hits.filter(({ recordId }) => ids.has(toHex(recordId))),
     height: Math.min(one.height, other.height),
     complete: one.complete && other.complete,

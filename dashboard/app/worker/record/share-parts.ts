@@ -54,23 +54,24 @@ const standing = new WeakMap<PhrClient, Map<string, Granted>>();
  */
 export async function grantParts(
   client: PhrClient,
-  share: SharePart & { name: string },
+  { name, includeNew = false, ...share }: SharePart & { name: string; includeNew?: boolean },
   grant: (part: SharePart, first: Granted | undefined) => Promise<Granted>,
 ): Promise<Granted[]> {
   const done = standing.get(client) ?? new Map<string, Granted>();
   standing.set(client, done);
   const granted: Granted[] = [];
   const keys: string[] = [];
-  const waiting = partsOf(share);
+  // A grant that follows the keys has room for all of it. Under older rules it is found too large below, and split.
+  const waiting = includeNew ? [share] : partsOf(share);
   for (let part = waiting.shift(); part !== undefined; part = waiting.shift()) {
-    const key = JSON.stringify([share.name, part]);
+    const key = JSON.stringify([name, part]);
     keys.push(key);
     try {
       const one = done.get(key) ?? (await grant(part, granted[0]));
       done.set(key, one);
       granted.push(one);
     } catch (error) {
-      const halves = halvesOf(part);
+      const halves = part === share && sizeOf(share) > COMPARTMENTS_MAX ? partsOf(share) : halvesOf(part);
       if (isTooLarge(error) && halves.length > 0) waiting.unshift(...halves);
       // Nothing was ever written there, so there are no keys yet.
       else if (!hasNoKeys(error) || (waiting.length === 0 && granted.length === 0)) throw error;
@@ -84,7 +85,7 @@ export async function grantParts(
 const isTooLarge = (error: unknown): boolean =>
   error instanceof ClientError &&
   error.code === 'input-invalid' &&
-  error.facts['what'] === 'more than 64 compartments';
+  /^more than \d+ compartments$/.test(String(error.facts['what']));
 const hasNoKeys = (error: unknown): boolean => error instanceof ClientError && error.code === 'no-access';
 
 function halvesOf({ categories, months, further = [] }: SharePart): SharePart[] {

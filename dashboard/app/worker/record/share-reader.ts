@@ -87,12 +87,15 @@ export class ShareReader {
     });
     const all = (await Promise.all(searches)).flat();
     if (all.length === 0) throw new ClientError('no-access', { what: 'outside the grant' });
+    // Each grant is asked for everything, and the page says what the share covers.
+    const gap = all.map((one) => one.gap).find((one) => one !== undefined && one !== 'not-shared');
     return {
+      ...(gap === undefined ? {} : { gap }),
       hits: all
         .flatMap(({ hits }) => hits)
         .toSorted((a, b) => b.height - a.height || b.sequence - a.sequence),
       height: Math.min(...all.map(({ height }) => height)),
-      complete: all.every(({ complete }) => complete),
+      complete: all.every((one) => one.complete || one.gap === 'not-shared'),
       matched: all.some(({ matched }) => matched === 'questions') ? 'questions' : 'device',
     };
   }

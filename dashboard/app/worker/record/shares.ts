@@ -15,6 +15,8 @@ export interface GivenShare {
   createdMs: number;
   expiresAtMs: number;
   state: ShareState;
+  /** It is kept up to date with new records. */
+  includesNew: boolean;
   /** Empty when the patient's record has no copy of the terms. */
   categories: string[];
   months: string[];
@@ -23,11 +25,12 @@ export interface GivenShare {
 
 export type ShareState = 'running' | 'over' | 'revoked';
 
-/** Of these grants those that stand for a share. `names`: by id, hex. */
+/** Of these grants those that stand for a share. `names`: by id, hex. `running`: see `Sharing.running`. */
 export const sharesIn = (
   grants: readonly Grant[],
   terms: ReadonlyMap<string, Terms>,
   names: ReadonlyMap<string, string>,
+  running: readonly Uint8Array[],
 ): GivenShare[] =>
   grants
     .filter(({ id }) => shareOf(terms, id) === toHex(id))
@@ -41,6 +44,7 @@ export const sharesIn = (
         createdMs: grant.timeMs,
         expiresAtMs: grant.expiresAtMs,
         state: stateOf(grant),
+        includesNew: running.some((id) => equalBytes(id, grant.id)),
         categories,
         months,
         purpose,

@@ -38,6 +38,8 @@ export interface StudyExport {
   accesses: number;
   /** Institutions that took no part, each once. */
   withoutNodes: string[];
+  /** Grants that do not reach all records in their categories and months. */
+  incomplete: number;
 }
 
 /**
@@ -54,9 +56,10 @@ export async function exportStudy(
   if (live.length === 0) throw new ClientError('no-access', { what: 'nothing is shared now' });
   const opened: { patient: string; record: OpenedRecord }[] = [];
   const refusals = new Set<string>();
-  let accesses = 0;
+  let [accesses, incomplete] = [0, 0];
   for (const { grant, patient } of live) {
     const found = await client.sharing.search({ grant: fromHex(grant), keywords: '*' }, options);
+    if (!found.complete) incomplete += 1;
     const hits = found.hits.filter(({ amendedBy }) => amendedBy === null);
     if (hits.length === 0) continue;
     const opening = await client.sharing.openShared({ grant: fromHex(grant), hits }, options);
@@ -90,6 +93,7 @@ export async function exportStudy(
     persons: report.persons,
     k: report.k,
     accesses,
+    incomplete,
     withoutNodes: everyInstitution(client).flatMap(({ id, name }) => (refusals.has(toHex(id)) ? [name] : [])),
   };
 }

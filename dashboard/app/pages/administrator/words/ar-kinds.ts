@@ -23,6 +23,7 @@ export const kindWords: Translation<typeof en> = {
   'administrator.kind.grant.request': 'طلب وصول',
   'administrator.kind.grant.refuse': 'رفض طلب وصول',
   'administrator.kind.grant.create': 'منح وصول',
+  'administrator.kind.grant.extend': 'تمديد مشاركة إلى السجلات الجديدة',
   'administrator.kind.grant.revoke': 'سحب وصول',
   'administrator.kind.access.request': 'فتح سجلات بالتفويض',
   'administrator.kind.access.search': 'بحث بالتفويض',

@@ -21,6 +21,7 @@ export const kindWords = {
   'administrator.kind.grant.request': 'Request for access sent',
   'administrator.kind.grant.refuse': 'Request refused',
   'administrator.kind.grant.create': 'Access granted',
+  'administrator.kind.grant.extend': 'Share extended to new records',
   'administrator.kind.grant.revoke': 'Access taken back',
   'administrator.kind.access.request': 'Records opened by a delegate',
   'administrator.kind.access.search': 'Search by a delegate',

@@ -172,6 +172,7 @@ export const words: Translation<typeof en> = {
   'doctor.delegations.none': 'لا تشارك شيئا',
   'doctor.delegations.none.text': 'تتيح المشاركة لطبيب آخر أن يشير عليك أو أن يعمل في غيابك.',
   'doctor.delegations.running': 'جارية',
+  'doctor.delegations.includes-new': 'تشمل السجلات الجديدة',
   'doctor.delegations.past': 'منتهية',
   'doctor.delegations.state.running': 'جار',
   'doctor.delegate.title': 'مشاركة مع زميل',

@@ -145,6 +145,7 @@ export const words = {
   'doctor.delegations.none': 'You share nothing',
   'doctor.delegations.none.text': 'A share lets another doctor advise you, or work while you are away.',
   'doctor.delegations.running': 'Running',
+  'doctor.delegations.includes-new': 'Includes new records',
   'doctor.delegations.past': 'Over',
   'doctor.delegations.state.running': 'running',
   'doctor.delegate.title': 'Share with a colleague',

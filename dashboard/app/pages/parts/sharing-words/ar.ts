@@ -36,6 +36,11 @@ export const words: Translation<typeof en> = {
   'sharing.new.until': 'حتى',
   'sharing.new.until.hint': 'سنة على الأكثر. ينتهي حينها من تلقاء نفسه.',
   'sharing.new.until.wrong': 'اختر يوما من الغد وحتى سنة',
+  'sharing.new.later.label': 'السجلات الجديدة',
+  'sharing.new.later': 'تضمين السجلات الجديدة حتى انتهاء المشاركة',
+  'sharing.new.later.hint': 'يعمل هذا حتى إن لم تسجل الدخول. لا تُضمَّن السجلات التي تُستورد لاحقا بتاريخ أقدم.',
+  'sharing.later.yes': 'مضمّنة حتى انتهاء المشاركة',
+  'sharing.later.no': 'لا تُحدَّث المشاركة؛ وقد تظهر سجلات تضاف في الأشهر المشمولة',
   'sharing.new.message': 'رسالة',
   'sharing.new.message.hint':
     'اختياري. ما ينبغي النظر إليه. لا تُقرأ إلا ممن تشارك معه؛ ويستطيع الطبيب الرد، فتجد الرد عند المشاركة.',

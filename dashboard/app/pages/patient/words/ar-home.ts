@@ -68,6 +68,7 @@ export const words: Translation<typeof en> = {
   'patient.act.grant.request': '{name}: طلبٌ للاطلاع على بياناتك',
   'patient.act.grant.refuse': '{name}: رفضٌ لطلب',
   'patient.act.grant.create': '{name}: مشاركة مع {subject}',
+  'patient.act.grant.extend': '{name}: تحديث المشاركة مع {subject}، وهي خطوة روتينية',
   'patient.act.grant.revoke': '{name}: استرجاع مشاركة',
   'patient.act.keyring.give': '{name}: إعطاء شخص مفاتيح سجلك كله',
   'patient.act.recovery.prove': '{name}: تأكيد الحساب المستعاد بمفاتيحه السابقة',

@@ -167,6 +167,6 @@ export const sharingWords: Translation<typeof en> = {
   'patient.download.files': 'مع محتوى الملفات المرفقة، وعددها: {count}.',
   'patient.download.left':
     'ملفات مرفقة مذكورة فيه بالاسم فقط لأنها أكبر من أن تدخل في ملف واحد أو لم تعد محفوظة: {count}. احفظ كلا منها من سجله.',
-  'patient.download.incomplete': 'يوجد أكثر مما أمكن إيجاده دفعة واحدة.',
+  'patient.download.incomplete': 'قد يكون هذا التنزيل ناقصا: تعذر فتح بعض السجلات بمفاتيحك.',
   'patient.download.save': 'احفظ الملف',
 };

@@ -47,6 +47,7 @@ export const words = {
   'patient.act.grant.request': '{name} asked to see your data',
   'patient.act.grant.refuse': '{name} refused a request',
   'patient.act.grant.create': '{name} shared with {subject}',
+  'patient.act.grant.extend': '{name} kept the share with {subject} up to date, a routine step',
   'patient.act.grant.revoke': '{name} took a share back',
   'patient.act.keyring.give': '{name} gave somebody the keys to your whole record',
   'patient.act.recovery.prove': '{name} confirmed the recovered account with its earlier keys',

@@ -167,6 +167,7 @@ export const sharingWords = {
   'patient.download.files': 'With the contents of attached files: {count}.',
   'patient.download.left':
     'Attached files that are in it by name only, since they are too large for one file or no longer stored: {count}. Save each from its record.',
-  'patient.download.incomplete': 'There is more than could be found at once.',
+  'patient.download.incomplete':
+    'This download may be incomplete: some records could not be opened with your keys.',
   'patient.download.save': 'Save the file',
 };

@@ -30,7 +30,7 @@ export const words: Translation<typeof en> = {
   'record.list.measured': 'قاسته الأجهزة',
   'record.list.newest':
     'هذه أحدث السجلات فقط. ما زالت السجلات الأقدم والحساسيات قيد القراءة: ما لا يظهر هنا قد يظهر بعد قليل.',
-  'record.list.incomplete': 'يوجد أكثر مما تعرضه هذه القائمة.',
+  'record.list.incomplete': 'قد توجد سجلات أكثر مما تعرضه هذه القائمة.',
   'record.list.asked': 'ساعد حاسوب مؤسستك في هذا البحث. رأى أي السجلات تطابق، ولم ير الكلمات.',
   'record.list.unshared': 'لم يُشارَك معك شيء من هذا النوع',
   'record.when': 'متى',

@@ -22,7 +22,7 @@ export const words = {
   'record.list.measured': 'Measured by devices',
   'record.list.newest':
     'These are only the newest records. Earlier records and allergies are still being read: what is missing here may still come.',
-  'record.list.incomplete': 'There is more than this list shows.',
+  'record.list.incomplete': 'There may be more records than this list shows.',
   'record.list.asked':
     'Your institution’s computer helped with this search. It saw which records match, not the words.',
   'record.list.unshared': 'Nothing of this kind is shared with you',

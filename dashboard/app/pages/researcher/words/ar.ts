@@ -85,6 +85,7 @@ export const words: Translation<typeof en> = {
   'researcher.made.left': 'تُرك: لا يجوز خروج شيء من النوع',
   'researcher.made.refused': 'رفضه الفحص الثاني أو ليس FHIR',
   'researcher.made.accesses': 'أسطر في قوائم المرضى',
+  'researcher.made.incomplete': 'مشاركات قد لا تشمل أحدث السجلات',
   'researcher.made.without': 'مؤسسات لم تحوّل',
   'researcher.ask.title': 'طلب بيانات',
   'researcher.ask.lead': 'لا يقرأ الرسالة إلا من تسأله. يرى الدراسة أولا ويقرر وحده ويستطيع تضييق ما يشاركه.',

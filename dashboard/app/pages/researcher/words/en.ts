@@ -94,6 +94,7 @@ export const words = {
   'researcher.made.left': 'Left out: nothing of the type may pass',
   'researcher.made.refused': 'Refused by the second look, or no FHIR',
   'researcher.made.accesses': 'Lines in the patients’ lists',
+  'researcher.made.incomplete': 'Shares that may not include the newest records',
   'researcher.made.without': 'Institutions that gave no conversion',
   'researcher.ask.title': 'Ask for data',
   'researcher.ask.lead':

@@ -1,0 +1,23 @@
+/**
+ * Which key generations a grant covers. The issuer writes this into the keywords of the terms, so that the delegate can tell
+ * whether a search may miss records.
+ */
+export interface Coverage {
+  /** The serial of the newest generation that the issuer knew. Absent in grants of earlier releases. */
+  readonly serial?: number;
+  /** Compartments of former generations that were empty in this block were left out. */
+  readonly emptyAtHeight?: number;
+}
+
+const COVERAGE = /^keys:(\d{1,15})(?::(\d{1,15}))?$/;
+
+export const keywordOfCoverage = (serial: number, emptyAtHeight: number | undefined): string =>
+  emptyAtHeight === undefined ? `keys:${serial}` : `keys:${serial}:${emptyAtHeight}`;
+
+export function coverageIn(keywords: readonly string[]): Coverage {
+  const [, serial, emptyAtHeight] = keywords.map((keyword) => COVERAGE.exec(keyword)).find(Boolean) ?? [];
+  return {
+    ...(serial === undefined ? {} : { serial: Number(serial) }),
+    ...(emptyAtHeight === undefined ? {} : { emptyAtHeight: Number(emptyAtHeight) }),
+  };
+}
