@@ -41,6 +41,8 @@ export class ChainFile {
     this.#fd = openSync(file, flags, 0o600);
     this.#name = Buffer.from(basename(file));
     this.#sync = new SharedSync(file);
+    // A process that crashed can have left entries that are readable but not yet on the disk.
+    if (flags === 'r+') this.#sync.wrote();
   }
 
   /** Where the next entry goes. */

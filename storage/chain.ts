@@ -43,6 +43,8 @@ export class Chain {
     const hasLeapt = this.#height > reached;
     if (hasLeapt) this.#newest = this.#file.follow(this.#file.end, this.#height + 1);
     this.#height = hasLeapt ? this.#height + this.#newest.size : reached;
+    // The blocks that were found count as committed from here on.
+    this.#file.syncNow();
   }
 
   /** Of the newest block; 0 on an empty chain. */

@@ -1,7 +1,8 @@
-import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import fs, { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sha256, uint32, utf8 } from '#crypto';
 import { copyLedger, openLedgerStore, readLedgerHead } from '#storage';
 import type { LedgerStore } from '#storage';
@@ -105,6 +106,32 @@ describe('a ledger', () => {
       truncateSync(chainIn(directory), length);
       expectChain(directory, height);
     }
+  });
+
+  it('opens after a power cut that follows a crash between the write of a block and its sync', async () => {
+    const { directory, ends } = crashed();
+    const sync = vi.spyOn(fs, 'fdatasyncSync');
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      sync.mockRestore();
+      syncBuiltinESMExports();
+    });
+    const store = openLedgerStore(directory);
+    const { ino } = fs.statSync(chainIn(directory));
+    const isSynced = sync.mock.calls.some(([fd]) => fs.fstatSync(fd).ino === ino);
+    // Writing a row also writes the positions of the blocks that were found.
+    store.put('room', Uint8Array.of(1), Uint8Array.of(1));
+    await store.allSynced();
+    const afterPowerCut = (isLastBlockOnDisk: boolean): string => {
+      const disk = scratchDirectory();
+      cpSync(directory, disk, { recursive: true });
+      if (!isLastBlockOnDisk) truncateSync(chainIn(disk), ends[18]);
+      return disk;
+    };
+    const [actual, control] = [afterPowerCut(isSynced), afterPowerCut(false)];
+    store.close();
+    expect(codeOf(() => openLedgerStore(control))).toBe('read-failed');
+    expectChain(actual, 20);
   });
 
   it('is refused when blocks are gone that were on the disk, and a damaged one is not given', () => {
