@@ -62,6 +62,8 @@ export class MqttIntake {
       connectTimeout: CONNECT_TIMEOUT_MS,
       reconnectPeriod: RETRY_MS,
       reconnectOnConnackError: true,
+      // Otherwise the library remembers the topics and answers `subscribe` after a reconnection without asking the broker.
+      resubscribe: false,
     });
     this.#client = client;
     // Before the first packet: what a broker has kept for us comes right after the greeting.

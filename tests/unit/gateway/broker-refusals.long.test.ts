@@ -1,6 +1,7 @@
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { Aedes } from 'aedes';
+import type { Client } from 'aedes';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { pulse, readBack, Ward } from './ward.ts';
 import { until } from '../../until.ts';
@@ -40,6 +41,18 @@ it('a subscription that the broker refuses is no connection, and is asked for ag
   const { gateway } = await ward.gateway({ mqttUrl });
   await until(() => expect(gateway.status().mqtt).toBe('refused'));
   expect(gateway.status().refusals).toMatchObject({ 'mqtt-subscription': expect.any(Number) as number });
+  isAllowed = true;
+  await until(() => expect(gateway.status().mqtt).toBe('connected'));
+});
+
+it('reports a subscription that the broker refuses after a reconnection, and asks again', async () => {
+  const connected = new Promise<Client>((resolve) => broker.once('client', resolve));
+  const { gateway } = await ward.gateway({ mqttUrl });
+  await until(() => expect(gateway.status().mqtt).toBe('connected'));
+  let isAllowed = false;
+  broker.authorizeSubscribe = (_client, subscription, done) => done(null, isAllowed ? subscription : null);
+  (await connected).close();
+  await until(() => expect(gateway.status().mqtt).toBe('refused'));
   isAllowed = true;
   await until(() => expect(gateway.status().mqtt).toBe('connected'));
 });
