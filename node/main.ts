@@ -20,8 +20,6 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
   const logger = createLogger({ level: config.logLevel, name: config.name });
   const backend = await native.createNativeBackend();
   const node = await createNode({ config, genesis, nodeRoot, backend, logger });
-  const { compileEarlyOnceBusy } = await import('./early-compiler.ts');
-  compileEarlyOnceBusy(node.services);
   const disk = new DiskSpace(config.dataDir);
   const monitor =
     config.monitor &&

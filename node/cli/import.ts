@@ -25,7 +25,6 @@ import type { FileInit } from './import-look.ts';
 import { peopleIn } from './import-people.ts';
 import { emptyReport, readCheckpoint, runImport } from './import-run.ts';
 import type { ImportProgress, ImportReport } from './import-run.ts';
-import { keepYoungGenerationSmall } from './steady-memory.ts';
 import {
   connectPerson,
   PATIENCE_HELP,
@@ -81,7 +80,6 @@ ${PERSON_HELP}
 };
 
 async function importFiles(args: CommandArgs): Promise<ExitCode> {
-  keepYoungGenerationSmall();
   const { values, positionals, io } = args;
   const files = filesOf(io.cwd, positionals);
   const answers = answersOf(values);

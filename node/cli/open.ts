@@ -9,7 +9,7 @@ import { writeWhole } from './export-run.ts';
 import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from './person-client.ts';
 import { displayOf, progressLine } from './progress-line.ts';
 import { gapWarning, idOption, monthsOf } from './selection.ts';
-import { keepYoungGenerationSmall, memoryPeakBytes } from './steady-memory.ts';
+import { memoryPeakBytes } from './memory-peak.ts';
 
 const PATIENCE_MS = 5 * 60_000;
 
@@ -46,7 +46,6 @@ interface Owner {
 }
 
 async function openFile(args: CommandArgs): Promise<ExitCode> {
-  keepYoungGenerationSmall();
   const { values, positionals, io } = args;
   const [wanted] = positionals;
   if (wanted !== undefined && !/^[0-9a-f]{64}$/.test(wanted))

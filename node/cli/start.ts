@@ -5,7 +5,6 @@ import { EXIT, requiredOption } from './command.ts';
 import type { Command } from './command.ts';
 import { isDevnetGenesis, readGenesisFile } from './genesis-file.ts';
 import { readNodeKeyFile } from './node-key.ts';
-import { keepYoungGenerationSmall, letHeapGrow } from './steady-memory.ts';
 
 /** What a node is made of; the caller of `runCli` brings backend and logger. */
 export interface NodeParts {
@@ -42,14 +41,12 @@ A genesis or key of a development network is refused unless the configuration sa
     options: { config: { type: 'string' } },
     positionals: { min: 0, max: 0 },
     async run({ values, io }) {
-      keepYoungGenerationSmall();
       const parts = readNodeParts(resolve(io.cwd, requiredOption(values, 'config')));
       const node = await startNode(parts);
       // Started nodes own ports and locks, so a start that fails midway is stopped like any other.
       try {
         if (io.signal.aborted) return EXIT.ok;
         await node.start();
-        letHeapGrow();
         const failed = await Promise.race([
           whenAborted(io.signal).then(() => undefined),
           ...(node.failure === undefined ? [] : [node.failure.then((reason) => ({ reason }))]),

@@ -21,7 +21,7 @@ import {
 } from './person-client.ts';
 import { displayOf, progressLine } from './progress-line.ts';
 import { idOption, timeOption } from './selection.ts';
-import { keepYoungGenerationSmall, memoryPeakBytes } from './steady-memory.ts';
+import { memoryPeakBytes } from './memory-peak.ts';
 
 const FILES_MAX = 64;
 
@@ -55,7 +55,6 @@ ${PERSON_HELP}
 };
 
 async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
-  keepYoungGenerationSmall();
   const { values, positionals, io } = args;
   const [title, dateMs] = [textOption(values, 'title'), timeOption(values, 'date')];
   if (title !== undefined && (title.trim() === '' || title.length > TITLE_LENGTH_MAX))

@@ -22,7 +22,7 @@ import {
   simulateWearable,
 } from '#node/records';
 import type { ImportItem } from '#node/records';
-import { keepYoungGenerationSmall, memoryPeakBytes } from '../../node/cli/steady-memory.ts';
+import { memoryPeakBytes } from '../../node/cli/memory-peak.ts';
 import { appleHealth } from '../unit/records/apple-health.ts';
 
 const RSS_BYTES_MAX = 200 * 1024 * 1024;
@@ -108,7 +108,6 @@ const FORMATS: Readonly<Record<string, () => AsyncIterable<ImportItem>>> = {
 const [, , , format = ''] = process.argv;
 const items = FORMATS[format];
 if (items) {
-  keepYoungGenerationSmall();
   show(format, await measured(items()));
   process.exit(memoryPeakBytes() > RSS_BYTES_MAX ? 1 : 0);
 }
@@ -116,8 +115,7 @@ process.stdout.write(
   `Node ${process.version}, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)} at the start\n`,
 );
 const broken = Object.keys(FORMATS).filter((name) => {
-  // What the packaged program has when a command begins. Loading sources makes it 16 or 32, as it happens.
-  const args = ['--max-semi-space-size=8', import.meta.filename, String(megabytes), name];
+  const args = [import.meta.filename, String(megabytes), name];
   return spawnSync(process.execPath, args, { stdio: 'inherit' }).status !== 0;
 });
 // Made again without an import: what is left of the time is the import's own.

@@ -5,10 +5,8 @@
  */
 import process from 'node:process';
 import { importAppleHealth } from '#node/records';
-import { keepYoungGenerationSmall } from '../../../node/cli/steady-memory.ts';
 import { appleHealth } from './apple-health.ts';
 
-keepYoungGenerationSmall();
 const encoder = new TextEncoder();
 const bytesWanted = Number(process.argv[2]) * 1e6;
 
