@@ -39,7 +39,7 @@ export async function openFile(
   { path, name }: NamedFile,
   init: FileInit & { readonly checkpoint?: NonNullable<ImportItem['checkpoint']> },
 ): Promise<OpenedFile> {
-  return await openRecords(createReadStream(path, { highWaterMark: CHUNK_BYTES }), { ...init, name });
+  return await openRecords(() => createReadStream(path, { highWaterMark: CHUNK_BYTES }), { ...init, name });
 }
 
 /** What an option mends, for those reasons that one mends. */

@@ -18,6 +18,8 @@ export const RECORDS_ERROR_CODES = [
   'format-unknown',
   /** A file ends, or stops to make sense, in the middle. */
   'breaks-off',
+  /** A compressed file is incomplete, or does not match its checksums. */
+  'file-damaged',
   /** Text without columns where a table was expected. */
   'no-table',
   /** A table without a column for the time, or without one for a measure that is known. */

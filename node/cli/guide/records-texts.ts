@@ -32,6 +32,10 @@ export const RECORDS_TEXTS: Readonly<Record<RecordsErrorCode, Text>> = {
     'The file breaks off in the middle. What came before was taken.',
     'Get the file again, whole, and give the same command: what is there already is not stored twice.',
   ],
+  'file-damaged': [
+    'The compressed file is damaged or incomplete. Nothing in it was stored.',
+    'Download or export the file again.',
+  ],
   'no-table': [
     'The file is text, but no table with headings.',
     'Save it as CSV from the program that made it, with its headings.',

@@ -4,7 +4,8 @@ import type { TableOptions } from './csv-vitals.ts';
 import type { ByteSource, Found } from './import-item.ts';
 import { ToldOnce } from './once.ts';
 import type { Reading } from './sort-out.ts';
-import { Workbook, WORKBOOK_BYTES_MAX } from './workbook.ts';
+import { PART_BYTES_MAX, Workbook, WORKBOOK_BYTES_MAX } from './workbook.ts';
+import { verifyZip } from './zip.ts';
 
 async function bytesOf(source: ByteSource, reading: Reading): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
@@ -26,14 +27,20 @@ async function bytesOf(source: ByteSource, reading: Reading): Promise<Uint8Array
 
 /**
  * The readings on every sheet of an Excel workbook, each with its sheet.
- * @throws RecordsError as `foundInRows` does, when no sheet is a table of readings
+ * @throws RecordsError `file-damaged` before the first reading; as `foundInRows` does, when no sheet is a table of readings
  */
 export async function* foundInWorkbook(
   source: ByteSource,
   options: TableOptions,
   reading: Reading,
 ): AsyncGenerator<Found> {
-  const { sheets, daysSince } = new Workbook(await bytesOf(source, reading));
+  const bytes = await bytesOf(source, reading);
+  // Larger parts are refused when they are used.
+  await verifyZip(
+    () => [bytes],
+    ({ size }) => size <= PART_BYTES_MAX,
+  );
+  const { sheets, daysSince } = new Workbook(bytes);
   const [only, ...others] = sheets;
   const known = { daysSince, ...options };
   if (only && others.length === 0) return yield* foundInRows(only.rows(), known, { bytesRead: 0 });

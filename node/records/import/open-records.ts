@@ -15,61 +15,71 @@ export interface OpenedFile {
   readonly items: AsyncGenerator<ImportItem>;
 }
 
-/** What a compressed source holds. One that breaks off ends; `brokeOff` says so. */
-async function* inflated(source: ByteSource, state: { brokeOff: boolean }): AsyncGenerator<Uint8Array> {
-  const { Gunzip } = await import('fflate');
-  let parts: Uint8Array[] = [];
-  let isDone = false;
-  const gunzip = new Gunzip((data, isLast) => {
-    parts.push(data);
-    isDone = isLast;
-  });
-  try {
-    for await (const chunk of source) {
-      gunzip.push(chunk);
-      yield* parts;
-      parts = [];
-    }
-    gunzip.push(new Uint8Array(0), true);
-    yield* parts;
-  } catch {
-    yield* parts;
-  }
-  state.brokeOff ||= !isDone;
-}
+/** Most of a compressed file that is held in memory, when its source can be read only once. */
+const BUFFERED_BYTES_MAX = 1024 * 1024 * 1024;
 
 /**
  * Opens a file of any kind that is read here: FHIR as JSON, lines or XML, Apple Health, CDA documents, tables, and
  * archives of them. The command line, the page and whoever else takes files come in here.
- * @throws RecordsError `format-unknown`; while the items are read, the errors of each format
+ *
+ * A compressed file is verified before its first item, so it is read more than once. Pass a function that opens the
+ * file anew; any other source of a compressed file is held in memory.
+ * @throws RecordsError `format-unknown`, `file-damaged`; while the items are read, the errors of each format
  */
-export async function openRecords(source: ByteSource, options: OpenOptions): Promise<OpenedFile> {
+export async function openRecords(
+  source: ByteSource | (() => ByteSource),
+  options: OpenOptions,
+): Promise<OpenedFile> {
   const reading: Reading = { bytesRead: 0 };
-  const state = { brokeOff: false };
-  let file = await peek(source);
+  let reopen = typeof source === 'function' ? source : undefined;
+  let file = await peek(typeof source === 'function' ? source() : source);
   let { name } = options;
   let kind = kindOf(file.head, file.isWhole, name);
   if (kind === 'gzip') {
+    const { gunzip } = await import('./gzip.ts');
+    const open = await rereadable(file.source, reopen, options.signal);
+    for await (const _ of gunzip(open()));
+    reopen = () => gunzip(open());
     name = name.replace(/\.gz(?:ip)?$/i, '');
-    file = await peek(inflated(file.source, state));
+    file = await peek(reopen());
     kind = kindOf(file.head, file.isWhole, name);
     if (kind === 'gzip') throw new RecordsError('format-unknown', { is: 'packed twice' });
   }
   const format = kind === 'zip' ? kind : (options.format ?? kind);
   const named = { ...options, name };
-  const found =
-    format === 'zip'
-      ? (await import('./archive.ts')).foundInArchive(file.source, named, reading)
-      : foundIn(format, file, named, reading);
-  return {
-    format,
-    items: sortOut(format, untilBreak(onlyAbout(found, options), state), reading, options),
+  let found: AsyncIterable<Found>;
+  if (format === 'zip') {
+    const { openArchive } = await import('./archive.ts');
+    found = await openArchive(await rereadable(file.source, reopen, options.signal), named, reading);
+  } else found = foundIn(format, file, named, reading);
+  return { format, items: sortOut(format, onlyAbout(found, options), reading, options) };
+}
+
+/** A function that reads a file from its beginning: first from the stream that is open, then by `reopen`. */
+async function rereadable(
+  opened: ByteSource,
+  reopen: (() => ByteSource) | undefined,
+  signal: AbortSignal | undefined,
+): Promise<() => ByteSource> {
+  const buffered = reopen === undefined ? await chunksOf(opened) : [];
+  const unread = reopen === undefined ? [] : [opened];
+  return async function* () {
+    for await (const chunk of unread.pop() ?? reopen?.() ?? buffered) {
+      signal?.throwIfAborted();
+      yield chunk;
+    }
   };
 }
 
-async function* untilBreak(found: AsyncIterable<Found>, state: { brokeOff: boolean }): AsyncGenerator<Found> {
-  yield* found;
-  if (state.brokeOff) throw new RecordsError('breaks-off');
+async function chunksOf(source: ByteSource): Promise<Uint8Array[]> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of source) {
+    length += chunk.length;
+    if (length > BUFFERED_BYTES_MAX) throw new RecordsError('too-large', { bytesMax: BUFFERED_BYTES_MAX });
+    chunks.push(new Uint8Array(chunk));
+  }
+  return chunks;
 }
 
 async function* onlyAbout(

@@ -7,7 +7,7 @@ import type { CellFormat } from './workbook-cells.ts';
 
 /** Packed and unpacked; tables of measurements are far smaller. */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
-const PART_BYTES_MAX = 256 * 1024 * 1024;
+export const PART_BYTES_MAX = 256 * 1024 * 1024;
 const SLICE_BYTES = 64 * 1024;
 
 interface Handlers {

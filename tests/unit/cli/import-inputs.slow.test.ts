@@ -80,7 +80,7 @@ it.each(INPUTS)(
     expect(reasons).toEqual(leftOut);
     for (const { text } of looked.leftOut) expect(text).not.toMatch(/[{}]|undefined/);
     expect(code).toBe(
-      leftOut.some((reason) => /nothing-found|breaks-off|format-unknown/.test(reason)) ? 1 : 0,
+      leftOut.some((reason) => /nothing-found|breaks-off|file-damaged|format-unknown/.test(reason)) ? 1 : 0,
     );
 
     if (leftOut.includes('format-unknown')) {
@@ -97,14 +97,16 @@ it.each(INPUTS)(
         .flatMap(({ what, unit, count }) => Array(count).fill([what, unit].filter(Boolean).join(' ')))
         .toSorted(),
     ).toEqual(kinds.toSorted());
-    const ofWholeFile = /nothing-found|breaks-off/;
+    const ofWholeFile = /nothing-found|breaks-off|file-damaged/;
     expect(page.leftOut.map(({ line, code: reason, about }) => [line, reason, about?.column])).toEqual(
       looked.leftOut
         .filter(({ code: reason }) => !ofWholeFile.test(reason))
         .map(({ line, code: reason, column }) => [line, reason, column]),
     );
-    const broken = looked.leftOut.find(({ code: reason }) => reason === 'breaks-off');
-    expect(page.failure).toEqual(broken && { code: 'breaks-off', line: broken.line });
+    const broken = looked.leftOut.find(({ code: reason }) => /breaks-off|file-damaged/.test(reason));
+    expect(page.failure).toEqual(
+      broken && { code: broken.code, ...(broken.code === 'breaks-off' && { line: broken.line }) },
+    );
   },
 );
 

@@ -111,7 +111,7 @@ export const WORKBOOKS: readonly Input[] = [
     file: 'diary.xlsx',
     content: workbook({ Diary: [['Date', 'Pulse']] }).slice(0, -40),
     stored: [],
-    leftOut: ['breaks-off'],
+    leftOut: ['file-damaged'],
   },
   {
     name: 'days as the numbers of a spreadsheet',

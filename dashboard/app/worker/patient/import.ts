@@ -238,7 +238,7 @@ async function opened(
   const { openRecords } = await import('./importers.ts');
   const checkpoint = resume?.checkpoint ?? null;
   const going = checkpoint === null ? {} : { checkpoint };
-  return await openRecords(piecesOf(file), { ...answers, name: file.name, subject, signal, ...going });
+  return await openRecords(() => piecesOf(file), { ...answers, name: file.name, subject, signal, ...going });
 }
 
 async function* piecesOf(file: File): AsyncGenerator<Uint8Array> {
