@@ -54,7 +54,7 @@ export function sessionTable(): string {
       [
         'idle time before a page locks and wipes its keys',
         '10 minutes',
-        'shorter than the session, so that work continues after an unlock',
+        'the lock also ends the session; work continues after an unlock',
       ],
       [
         'sessions per account',

@@ -259,11 +259,11 @@ describe('sessions', () => {
       const status = async (): Promise<number> =>
         (await fetch(`${world.node().apiUrl}/api/v1/sessions`, { headers })).status;
       expect(await status()).toBe(200);
+      const left = page.waitForResponse((response) => response.request().method() === 'DELETE');
       if (from === 'lock') {
         await page.clock.fastForward('11:00');
         await page.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();
       }
-      const left = page.waitForResponse((response) => response.request().method() === 'DELETE');
       await page
         .getByRole('button', { name: say('shell.sign-out') })
         .last()

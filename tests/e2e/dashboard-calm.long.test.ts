@@ -203,6 +203,8 @@ describe('a form that was not sent', () => {
   it('is another person’s no more than any other secret, in the same browser', async () => {
     await page.getByRole('button', { name: say('shell.sign-out') }).click();
     await page.getByRole('dialog').getByRole('heading', { name: 'One form is not sent yet' }).waitFor();
+    // She is signed out before she answers.
+    expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
     await page.getByRole('button', { name: say('shell.drafts.keep') }).click();
     await page.getByLabel(say('public.sign-in.name')).waitFor();
     expect(await countOf(page, 'drafts')).toBe(1);
@@ -222,6 +224,7 @@ describe('a form that was not sent', () => {
     await page.waitForURL((url) => url.pathname === '/doctor');
     await page.getByRole('button', { name: say('shell.sign-out') }).click();
     await page.getByRole('button', { name: say('shell.drafts.drop') }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
     await page.getByLabel(say('public.sign-in.name')).waitFor();
     expect(await countOf(page, 'drafts')).toBe(0);
   });

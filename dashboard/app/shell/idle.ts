@@ -1,6 +1,6 @@
+import { endSession } from '../state/end-session.ts';
 import { IDLE_MAX_MS, sharedTouch } from '../state/kept-session.ts';
 import { session } from '../state/session.ts';
-import { call } from '../worker/call.ts';
 
 const LOOK_EVERY_MS = 5_000;
 const SIGNS_OF_LIFE = ['pointerdown', 'pointermove', 'keydown', 'wheel', 'touchstart'] as const;
@@ -18,10 +18,7 @@ export function watchIdleness(idleMaxMs = IDLE_MAX_MS): () => void {
   };
   const look = (): void => {
     touchedAtMs = sharedTouch(touchedAtMs);
-    const now = session.value;
-    if (now.kind !== 'signed-in' || Date.now() - touchedAtMs < idleMaxMs) return;
-    session.value = { kind: 'locked', name: now.person.name, reason: 'idle' };
-    void call('account.lock', undefined);
+    if (session.value.kind === 'signed-in' && Date.now() - touchedAtMs >= idleMaxMs) endSession('lock');
   };
   for (const sign of SIGNS_OF_LIFE) window.addEventListener(sign, touch, { passive: true });
   document.addEventListener('visibilitychange', look);

@@ -2,9 +2,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Button, Data } from '../design/index.ts';
 import { UnlockForm } from '../pages/public/unlock-form.tsx';
 import { arrive } from '../pages/public/arrival.ts';
-import { navigate } from '../router/location.ts';
-import { session } from '../state/session.ts';
-import { call } from '../worker/call.ts';
+import { endSession } from '../state/end-session.ts';
 import type { LockReason } from '../worker/messages.ts';
 import { t } from '../words/translate.ts';
 
@@ -19,11 +17,6 @@ export function LockScreen({ name, reason }: { name: string; reason: LockReason 
     box.current?.showModal();
     box.current?.querySelector('input')?.focus();
   }, []);
-  const leave = (): void => {
-    void call('account.sign-out', undefined).catch(() => undefined);
-    session.value = { kind: 'signed-out' };
-    navigate('/', 'replace');
-  };
   return (
     <dialog
       class="dialog"
@@ -44,7 +37,7 @@ export function LockScreen({ name, reason }: { name: string; reason: LockReason 
           if (entry.kind === 'in' && entry.person.name !== name) arrive(entry);
         }}
       />
-      <Button kind="quiet" onClick={leave}>
+      <Button kind="quiet" onClick={() => endSession('sign-out')}>
         {t('shell.sign-out')}
       </Button>
     </dialog>

@@ -13,6 +13,7 @@ import { Navigation } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
 import { PendingLines } from './pending-lines.tsx';
 import { RecoveryWarning } from './recovery-warning.tsx';
+import { DraftsQuestion } from './sign-out.tsx';
 import { watchPrinting } from './print-report.ts';
 import { followWaiting } from '../state/follow-waiting.ts';
 
@@ -23,7 +24,7 @@ const LOOKS_MAX = 60;
 const QUIET_LOOKS = 3;
 
 /** The node says that the session is over: blurred at once, and the worker wipes the keys. */
-function endSession(isClosed: boolean): void {
+function onSessionEnded(isClosed: boolean): void {
   const now = session.value;
   if (now.kind !== 'signed-in') return;
   const reason = isClosed ? 'closed' : 'ended';
@@ -50,7 +51,7 @@ export function Shell() {
   const role = now.kind === 'signed-in' ? now.person.role : undefined;
   const personCount = usePersonCount();
   useEffect(() => {
-    followNetwork(endSession);
+    followNetwork(onSessionEnded);
     watchPrinting();
     return watchIdleness();
   }, []);
@@ -90,6 +91,7 @@ export function Shell() {
         <Footer />
       </div>
       {isLocked ? <LockScreen name={now.name} reason={now.reason} /> : null}
+      <DraftsQuestion />
     </>
   );
 }

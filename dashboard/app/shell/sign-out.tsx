@@ -1,45 +1,35 @@
-import { useState } from 'preact/hooks';
 import { Button, Dialog } from '../design/index.ts';
-import { navigate } from '../router/location.ts';
-import { session } from '../state/session.ts';
+import { endSession, unsentDrafts } from '../state/end-session.ts';
 import { call } from '../worker/call.ts';
 import { t } from '../words/translate.ts';
 
-/** The way out. Drafts that were not sent stay, sealed, or go: as the person says. */
 export function SignOut() {
-  const [drafts, setDrafts] = useState(0);
-  const leave = async (dropsDrafts: boolean): Promise<void> => {
-    setDrafts(0);
-    if (dropsDrafts) await call('draft.drop-all', undefined).catch(() => undefined);
-    // The keys are gone at once; a browser that clears its cache can hold the node's answer back for a minute.
-    void call('account.sign-out', undefined).catch(() => undefined);
-    session.value = { kind: 'signed-out' };
-    navigate('/');
-  };
-  const ask = async (): Promise<void> => {
-    const count = await call('draft.count', undefined).catch(() => 0);
-    if (count === 0) await leave(false);
-    else setDrafts(count);
-  };
   return (
-    <>
-      <button type="button" class="button is-quiet" onClick={() => void ask()}>
-        {t('shell.sign-out')}
-      </button>
-      <Dialog
-        title={t('shell.drafts.title', { count: drafts })}
-        isOpen={drafts > 0}
-        onClose={() => setDrafts(0)}
-        closeLabel={t('design.cancel')}
-      >
-        <p>{t('shell.drafts.text')}</p>
-        <div class="actions">
-          <Button onClick={() => void leave(false)}>{t('shell.drafts.keep')}</Button>
-          <Button kind="secondary" onClick={() => void leave(true)}>
-            {t('shell.drafts.drop')}
-          </Button>
-        </div>
-      </Dialog>
-    </>
+    <button type="button" class="button is-quiet" onClick={() => endSession('sign-out')}>
+      {t('shell.sign-out')}
+    </button>
+  );
+}
+
+/** Asks whether unsent drafts stay in this browser. The person is already signed out, so she can safely walk away. */
+export function DraftsQuestion() {
+  const drafts = unsentDrafts.value;
+  if (drafts === undefined) return null;
+  const close = (): void => void (unsentDrafts.value = undefined);
+  const drop = (): void => void call('draft.drop-all', { owner: drafts.owner }).then(close, close);
+  return (
+    <Dialog
+      title={t('shell.drafts.title', { count: drafts.count })}
+      isOpen
+      onClose={close}
+      closeLabel={t('shell.drafts.keep')}
+    >
+      <p>{t('shell.drafts.text')}</p>
+      <div class="actions">
+        <Button kind="secondary" onClick={drop}>
+          {t('shell.drafts.drop')}
+        </Button>
+      </div>
+    </Dialog>
   );
 }

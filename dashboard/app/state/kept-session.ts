@@ -1,5 +1,6 @@
 import { effect } from '@preact/signals';
 import { call } from '../worker/call.ts';
+import { endSession, followEndings } from './end-session.ts';
 import { connection } from './network.ts';
 import { session } from './session.ts';
 
@@ -21,7 +22,9 @@ export function sharedTouch(ownMs: number): number {
 
 async function comeBack(): Promise<void> {
   const box = localStorage.getItem(BOX);
-  if (box === null || Date.now() - sharedTouch(0) >= IDLE_MAX_MS) return;
+  if (box === null) return;
+  // The lock that was due while no page was running.
+  if (Date.now() - sharedTouch(0) >= IDLE_MAX_MS) return endSession('lock');
   // A locked page stays as it is, behind the lock, until its keys are here.
   if (session.value.kind === 'signed-out') session.value = { kind: 'returning' };
   await call('account.come-back', { box }, { signal: AbortSignal.timeout(RETURN_MS_MAX) }).catch(
@@ -35,6 +38,7 @@ async function comeBack(): Promise<void> {
  * next. A lock and a sign-out end that for all of them.
  */
 export function followSession(): void {
+  followEndings();
   void comeBack();
   let wasSignedIn = false;
   effect(() => {

@@ -28,9 +28,9 @@ export const words: Translation<typeof en> = {
     other: '{count} نموذجا لم تُرسل بعد',
   },
   'shell.drafts.text':
-    'ما كتبته يستطيع البقاء في هذا المتصفح مقفلا: لا يفتحه إلا حسابك. على حاسوب يستخدمه آخرون أيضا أزله.',
-  'shell.drafts.keep': 'احتفظ به وسجل الخروج',
-  'shell.drafts.drop': 'أزله وسجل الخروج',
+    'تم تسجيل خروجك. ما كتبته ما زال في هذا المتصفح، ولا يفتحه إلا حسابك. إن كان آخرون يستخدمون هذا الحاسوب فأزله.',
+  'shell.drafts.keep': 'احتفظ به',
+  'shell.drafts.drop': 'أزله',
   'shell.signed-in-as': 'تم تسجيل الدخول باسم',
   'shell.role.patient': 'مريض',
   'shell.role.doctor': 'طبيب',

@@ -15,9 +15,9 @@ export const words = {
   'shell.sign-out': 'Sign out',
   'shell.drafts.title': { one: 'One form is not sent yet', other: '{count} forms are not sent yet' },
   'shell.drafts.text':
-    'What you typed can stay in this browser, locked: only your account opens it. On a computer that others use too, remove it.',
-  'shell.drafts.keep': 'Keep it and sign out',
-  'shell.drafts.drop': 'Remove it and sign out',
+    'You are signed out. What you typed is still in this browser, and only your account can open it. If other people use this computer, remove it.',
+  'shell.drafts.keep': 'Keep it',
+  'shell.drafts.drop': 'Remove it',
   'shell.signed-in-as': 'Signed in as',
   'shell.role.patient': 'Patient',
   'shell.role.doctor': 'Doctor',

@@ -13,8 +13,10 @@ const scope = globalThis as unknown as {
   addEventListener(type: 'message', listener: (event: MessageEvent<ToWorker>) => void): void;
 };
 const running = new Map<number, AbortController>();
-/** What works with the keys for minutes: it ends before they are overwritten under it. */
+/** Calls that a lock or a sign-out aborts: those that would restore the keys, and those that use them for minutes. */
 const LONG_WORK = new Set([
+  'account.come-back',
+  'account.refresh',
   'patient.add-document',
   'patient.import',
   'record.save-file',

@@ -1,15 +1,16 @@
 import { expect, it, vi } from 'vitest';
-import { toHex, utf8, wipe } from '#crypto';
+import { draftKeys, toHex, utf8, wipe } from '#crypto';
 import type { PersonKeys } from '#crypto';
 import { createClient } from '#node/client';
 import type { OpenedRecord, PhrClient } from '#node/client';
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
 import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
+import { draftCalls } from '../../../dashboard/app/worker/draft/calls.ts';
 import type { HoldsView } from '../../../dashboard/app/worker/record/holding.ts';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import type { DoctorHome } from '../../../dashboard/app/worker/doctor/home.ts';
 import type { KeptKeyring } from '../../../dashboard/app/worker/kept/database.ts';
-import { dropKeyrings, keptKeyrings } from '../../../dashboard/app/worker/kept/keyrings.ts';
+import { keptKeyrings } from '../../../dashboard/app/worker/kept/keyrings.ts';
 import { openClinic, readings } from '../client/clinic.ts';
 import { START_MS } from '../client/fake-node.ts';
 import type { FakeNetwork } from '../client/fake-node.ts';
@@ -26,6 +27,9 @@ vi.mock('../../../dashboard/app/worker/kept/database.ts', () => ({
       }),
     ),
 }));
+
+const dropKeyrings = ({ root, id }: PersonKeys) =>
+  draftCalls['draft.drop-all']({} as WorkerContext, { owner: toHex(draftKeys(root, id).owner) });
 
 /** What the node keeps for the next device: of one person here, whose session says who asks. */
 const atNode = new Map<string, string>();

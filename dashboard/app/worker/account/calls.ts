@@ -1,6 +1,7 @@
 import { fromHex } from '#crypto';
-import { API_PREFIX, LABEL_LENGTH_MAX } from '#node/client';
+import { LABEL_LENGTH_MAX } from '#node/client';
 import type { WorkerContext } from '../context.ts';
+import { unsentDraftsOf } from '../draft/calls.ts';
 import { enter, keysOf } from './entry.ts';
 import type { UnlockInput } from './entry.ts';
 import { statusOf } from './node-status.ts';
@@ -64,7 +65,7 @@ export const accountCalls = {
     return enter(context, client.keys, person.name);
   },
 
-  /** Wipes the keys from the worker at once; the session at the node ends by itself. */
+  /** Wipes the keys from the worker at once. The page ends the session at the node. */
   'account.lock': async ({ account }: WorkerContext): Promise<void> => account.lock(),
 
   /** The node says that the session is over: by an administrator, from another device, or by time. */
@@ -73,11 +74,12 @@ export const accountCalls = {
     { reason }: { reason: 'ended' | 'closed' },
   ): Promise<void> => account.lock(reason),
 
-  /** Ends the session at the node and forgets the keys even when the node does not answer. */
-  'account.sign-out': async ({ account, signal }: WorkerContext): Promise<void> => {
+  /** Wipes the keys at once, and then reports the drafts that stay in this browser. The page ends the session at the node. */
+  'account.sign-out': async ({ account }: WorkerContext) => {
+    const drafts =
+      account.view.kind === 'signed-in' ? unsentDraftsOf(account.signedIn.client.keys) : undefined;
     account.leave();
-    // The browser holds it, also when a lock has wiped the keys.
-    await fetch(`${API_PREFIX}/session`, { method: 'DELETE', redirect: 'error', keepalive: true, signal });
+    return await drafts;
   },
 
   'account.wraps': async ({ signedIn, signal }: WorkerContext) => signedIn().client.account.wraps({ signal }),

@@ -80,6 +80,7 @@ export async function enter(
     state: self.status,
     name: await ownName(client, self, name, signal),
   };
+  signal.throwIfAborted();
   context.account.enter({ client, person });
   renewKeysLater(context);
   return { kind: 'in', person };

@@ -28,7 +28,9 @@ export class AccountState {
     // Tabs of one browser share the session at the node: it can be only one person's.
     this.#otherTabs = 'BroadcastChannel' in globalThis ? new BroadcastChannel('phr-session') : undefined;
     this.#otherTabs?.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
-      if (this.#signedIn !== undefined && data !== this.#signedIn.person.id) this.lock('other-person');
+      // Messages that are not ids are for the pages.
+      if (typeof data !== 'string' || this.#signedIn === undefined) return;
+      if (data !== this.#signedIn.person.id) this.lock('other-person');
     });
   }
 
@@ -54,7 +56,8 @@ export class AccountState {
 
   /** Forgets the keys; the page stays where it is and asks for the passphrase again. */
   lock(reason: LockReason = 'idle'): void {
-    if (this.#signedIn === undefined) return;
+    // Keys may be on their way from another tab.
+    if (this.#signedIn === undefined) return this.#stopWork();
     this.#locked = { name: this.#signedIn.person.name, reason };
     this.#forget();
   }

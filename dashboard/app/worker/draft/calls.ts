@@ -1,10 +1,8 @@
 import { draftKeys, draftSlot, openDraft, sealDraft, toHex, utf8 } from '#crypto';
-import type { DraftKeys } from '#crypto';
+import type { DraftKeys, PersonKeys } from '#crypto';
 import type { WorkerContext } from '../context.ts';
 import { ask } from '../kept/database.ts';
 import type { KeptDraft } from '../kept/database.ts';
-import { dropKeyrings } from '../kept/keyrings.ts';
-import { dropReadMarks } from '../kept/marks.ts';
 
 /** What was typed into a form, by the names of its fields. */
 export type DraftValues = Readonly<Record<string, string>>;
@@ -12,6 +10,12 @@ export type DraftValues = Readonly<Record<string, string>>;
 export interface Draft {
   values: DraftValues;
   savedAtMs: number;
+}
+
+/** How many drafts a person has in this browser. `owner` is the name they are stored under, and opens none of them. */
+export interface UnsentDrafts {
+  owner: string;
+  count: number;
 }
 
 /** Of one person on one device; the oldest gives way. */
@@ -27,6 +31,13 @@ const keysOf = ({ signedIn }: WorkerContext): DraftKeys => {
 async function draftsOf(owner: string): Promise<KeptDraft[]> {
   const all = await ask('drafts', 'readonly', (drafts) => drafts.index('owner').getAll(owner));
   return all as KeptDraft[];
+}
+
+/** Undefined when there are none. Reads the keys before it first waits, so the caller may wipe them at once. */
+export async function unsentDraftsOf({ root, id }: PersonKeys): Promise<UnsentDrafts | undefined> {
+  const owner = toHex(draftKeys(root, id).owner);
+  const { length: count } = await draftsOf(owner).catch(() => []);
+  return count === 0 ? undefined : { owner, count };
 }
 
 const remove = (slot: string): Promise<undefined> =>
@@ -88,15 +99,11 @@ export const draftCalls = {
     await remove(toHex(draftSlot(keysOf(context), form))).catch(() => undefined);
   },
 
-  /** How many of this person lie here. */
-  'draft.count': async (context: WorkerContext, _input: void): Promise<number> =>
-    (await draftsOf(toHex(keysOf(context).owner)).catch(() => [])).length,
-
-  'draft.drop-all': async (context: WorkerContext, _input: void): Promise<void> => {
-    const mine = await draftsOf(toHex(keysOf(context).owner)).catch(() => []);
-    for (const { slot } of mine) await remove(slot).catch(() => undefined);
-    const { client } = context.signedIn();
-    await dropReadMarks(client);
-    await dropKeyrings(client.keys);
+  /** Removes a person's drafts, keyrings and read marks from this browser. Needs no keys, so it works after a sign-out. */
+  'draft.drop-all': async (_context: WorkerContext, { owner }: { owner: string }): Promise<void> => {
+    for (const store of ['drafts', 'keyrings', 'marks'] as const) {
+      const rows = await ask(store, 'readonly', (all) => all.index('owner').getAll(owner));
+      for (const { slot } of rows as KeptDraft[]) await ask(store, 'readwrite', (all) => all.delete(slot));
+    }
   },
 };

@@ -62,9 +62,3 @@ async function allOf(owner: string): Promise<ReadonlyMap<string, KeptKeyring>> {
   for (const { slot } of mine.filter(isOld)) void remove(slot);
   return new Map(mine.filter((one) => !isOld(one)).map((one) => [one.slot, one]));
 }
-
-/** Nothing of this person stays here. */
-export async function dropKeyrings(person: Root): Promise<void> {
-  const keys = keysOf(person);
-  if (keys !== undefined) for (const slot of (await allOf(toHex(keys.owner))).keys()) await remove(slot);
-}

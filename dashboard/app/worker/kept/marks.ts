@@ -69,9 +69,3 @@ export async function keepReadMarks(client: PhrClient, changed: ReadMarks): Prom
   await ask('marks', 'readwrite', (all) => all.put(row)).catch(() => undefined);
   return marks;
 }
-
-export async function dropReadMarks(client: PhrClient): Promise<void> {
-  known.delete(client);
-  const name = toHex(placeOf(client).slot);
-  await ask('marks', 'readwrite', (marks) => marks.delete(name)).catch(() => undefined);
-}

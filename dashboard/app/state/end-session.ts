@@ -1,0 +1,78 @@
+import { effect, signal } from '@preact/signals';
+import { navigate } from '../router/location.ts';
+import { call } from '../worker/call.ts';
+import type { UnsentDrafts } from '../worker/draft/calls.ts';
+import { heardAtMs } from './network.ts';
+import { session } from './session.ts';
+
+/** Set from a lock or a sign-out until the node has confirmed that the session is over. */
+const PENDING = 'phr-session-ending';
+const REQUEST_MS_MAX = 10_000;
+
+interface Ending {
+  readonly kind: 'lock' | 'sign-out';
+}
+
+/** The workers use this channel too, to announce who signed in. */
+const otherTabs = new BroadcastChannel('phr-session');
+let isTellingNode = false;
+
+/** The drafts of the person who just signed out in this tab, until she has said whether they stay. */
+export const unsentDrafts = signal<UnsentDrafts | undefined>(undefined);
+
+/**
+ * Locks or signs out in every tab, and ends the session at the node. Nothing waits for the network: the keys are wiped
+ * first, and the node is told as soon as any page of this browser reaches it.
+ */
+export function endSession(kind: Ending['kind']): void {
+  otherTabs.postMessage({ kind } satisfies Ending);
+  void endInThisTab(kind).then((drafts) => (unsentDrafts.value = drafts));
+  localStorage.setItem(PENDING, String(Date.now()));
+  void tellNode();
+}
+
+/** Follows the locks and sign-outs of other tabs, and repeats one that has not reached the node. */
+export function followEndings(): void {
+  otherTabs.addEventListener('message', ({ data }: MessageEvent<Ending | string>) => {
+    if (typeof data !== 'string') void endInThisTab(data.kind);
+  });
+  window.addEventListener('online', () => void tellNode());
+  // Runs now, and whenever the node is heard from.
+  heardAtMs.subscribe(() => void tellNode());
+  effect(() => {
+    if (session.value.kind !== 'signed-in') return;
+    // A sign-in replaces the session that was to be ended.
+    localStorage.removeItem(PENDING);
+    unsentDrafts.value = undefined;
+  });
+}
+
+async function endInThisTab(kind: Ending['kind']): Promise<UnsentDrafts | undefined> {
+  const now = session.value;
+  if (now.kind === 'signed-out') return undefined;
+  if (kind === 'lock') {
+    if (now.kind === 'signed-in') session.value = { kind: 'locked', name: now.person.name, reason: 'idle' };
+    // A worker that fails is terminated, together with its keys.
+    await call('account.lock', undefined).catch(() => undefined);
+    return undefined;
+  }
+  const left = call('account.sign-out', undefined).catch(() => undefined);
+  session.value = { kind: 'signed-out' };
+  navigate('/', 'replace');
+  return await left;
+}
+
+async function tellNode(): Promise<void> {
+  const pending = localStorage.getItem(PENDING);
+  if (pending === null || isTellingNode) return;
+  isTellingNode = true;
+  const answer = await fetch('/api/v1/session', {
+    method: 'DELETE',
+    redirect: 'error',
+    keepalive: true,
+    signal: AbortSignal.timeout(REQUEST_MS_MAX),
+  }).catch(() => undefined);
+  isTellingNode = false;
+  if (localStorage.getItem(PENDING) !== pending) return await tellNode();
+  if (answer?.ok === true || answer?.status === 401) localStorage.removeItem(PENDING);
+}
