@@ -92,11 +92,19 @@ export function openBox(backend: Backend, init: OpenBoxInit): Uint8Array {
  * CryptoError('open-failed').
  */
 export function unsealBox(init: UnsealBoxInit): UnsealedBox {
-  try {
-    return unsealOrThrow(init);
-  } catch {
-    throw new CryptoError('open-failed');
+  const former = (init.recipient.former ?? []).map((recipient) => ({
+    ...init,
+    recipient,
+    shared: undefined,
+  }));
+  for (const attempt of [init, ...former]) {
+    try {
+      return unsealOrThrow(attempt);
+    } catch {
+      // Damaged, or sealed to another key.
+    }
   }
+  throw new CryptoError('open-failed');
 }
 
 /** The X-Wing capsule of 1,120 bytes in a box, for `openedCapsule` of `#crypto/words` (SCHEME 2). Never throws. */

@@ -89,6 +89,7 @@ export {
   openAccountBox,
   passkeySalt,
   sealAccountBox,
+  secretsOfFormerRoots,
   secretsOfView,
   secretsFromPasskey,
   secretsFromPassphrase,

@@ -25,6 +25,8 @@ export interface SealKeyPair {
   readonly publicKey: Uint8Array;
   /** The 32-byte X-Wing seed. */
   readonly secretKey: Uint8Array;
+  /** Pairs that this one replaced, newest first. Boxes that were sealed to them open too. */
+  readonly former?: readonly SealKeyPair[];
 }
 
 export interface PersonKeys {
@@ -34,6 +36,8 @@ export interface PersonKeys {
   readonly delegate: { readonly public: Uint8Array; readonly secret: Uint8Array };
   readonly publicKeys: PublicKeys;
   readonly root: Uint8Array;
+  /** Keys that the person replaced with these, newest first. */
+  readonly former?: readonly PersonKeys[];
 }
 
 /**

@@ -87,6 +87,9 @@ export function secretsFromRoot(root: Uint8Array): AccountSecrets {
   return secretsOf(root, 'recovery-code');
 }
 
+/** For the wrap that holds a person's former roots, from her present root of 32 bytes (SCHEME 7). Never throws. */
+export const secretsOfFormerRoots = (root: Uint8Array): AccountSecrets => secretsOf(root, 'former-roots');
+
 /** Of what a page said last, by its name: out of a root of 32 bytes (SCHEME 7). Never throws. */
 export const secretsOfView = (root: Uint8Array, name: string): AccountSecrets =>
   secretsOf(root, `view/${name}`);

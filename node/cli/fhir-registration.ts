@@ -62,8 +62,11 @@ of ${name}${birthDate === '' ? '' : `, born ${birthDate}`}
 
 ${recoveryCode}
 
-For the patient, to be handed over in person: with this code, the pages of the institution open the account under "I have my
-recovery code", and a passphrase can be chosen. Whoever has the code can read the record. Delete this file when it was given.
+For the patient: enter this code on your institution's pages under "I have my recovery code", or use "phr replace-keys". You
+get new keys and a new code that only you know, and this code stops working. Until then, whoever has this code can read your
+record and act in your name.
+
+For the office: hand this letter over in person, then delete the file.
 
 Number of the account: ${id}
 `;

@@ -24,7 +24,8 @@ export const keysCommand: Command = {
   help: `
 Draws a new root key, writes it wrapped by the passphrase (Argon2id), and writes the public keys to a file that
 "phr init --administrator" and a registration take. Prints the recovery code once: write it on paper. With the
-recovery code of an account that there is, the keystore holds that account's keys.
+recovery code of an account that there is, the keystore holds that account's keys, and the code goes on opening it. To take
+over an account with a code that somebody gave you, use "phr replace-keys" instead.
 
   --passphrase-file <file>   first line is the passphrase, at least ${PASSPHRASE_CHARACTERS_MIN} characters
   --out <keystore>           where the wrapped key goes; not overwritten
@@ -58,6 +59,8 @@ recovery code of an account that there is, the keystore holds that account's key
     const recoveryCode = recoveryCodeOf(root);
     if (flagOption(values, 'json')) io.out(`${JSON.stringify({ person, recoveryCode })}\n`);
     else io.out(`person         ${person}\nrecovery code  ${recoveryCode}\n`);
+    if (codeFile !== undefined)
+      io.err('This code still opens the account. If anybody else has seen it, run "phr replace-keys".\n');
     root.fill(0);
     return EXIT.ok;
   },

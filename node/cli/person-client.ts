@@ -69,7 +69,13 @@ export async function connectPerson(
   await nodeIdAt(node, io.signal);
   const members = textOption(values, 'members');
   try {
-    return await connect({ node, genesis, backend, members, reportStore, ...opened }, { signal: io.signal });
+    const open = (way: Opened): Promise<PhrClient> =>
+      connect({ node, genesis, backend, members, reportStore, ...way }, { signal: io.signal });
+    const client = await open(opened);
+    // A keystore holds only the root. After a change of keys that no longer gives the id, which the node knows.
+    const isRenamed = textOption(values, 'keystore') !== undefined && (await isUnknown(client, io.signal));
+    if (!isRenamed) return client;
+    return await open({ unlock: { kind: 'recovery-code', code: client.account.recoveryCode() } });
   } catch (error) {
     if (error instanceof ClientError && error.code === 'not-found')
       throw new UsageError('--node is no institution of this network');
@@ -84,6 +90,13 @@ export async function connectPerson(
     throw error;
   }
 }
+
+/** Signs in. Any other failure is left to the command, which may wait for the node. */
+const isUnknown = (client: PhrClient, signal: AbortSignal): Promise<boolean> =>
+  client.signIn({ signal }).then(
+    () => false,
+    (error: unknown) => error instanceof ClientError && error.api?.code === 'unauthorized',
+  );
 
 type Opened = { unlock: Unlock } | { keys: PersonKeys; vault?: Vault };
 

@@ -26,6 +26,7 @@ import { memberCommand } from './member.ts';
 import { moveCommand } from './move.ts';
 import { openCommand } from './open.ts';
 import { readCommand } from './read.ts';
+import { replaceKeysCommand } from './replace-keys.ts';
 import { setupCommand } from './setup.ts';
 import { startCommand } from './start.ts';
 import type { StartNode } from './start.ts';
@@ -51,6 +52,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
     commands: [
       setupCommand,
       keysCommand,
+      replaceKeysCommand,
       initCommand,
       genesisCommand,
       memberCommand,

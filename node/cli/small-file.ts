@@ -21,9 +21,9 @@ export function readSmallFile(file: string, bytesMax: number, called: string): U
 }
 
 /** Writes a file for its owner alone; one that is there is left alone. @throws UsageError */
-export function writeNew(file: string, text: string): void {
+export function writeNew(file: string, contents: string | Uint8Array): void {
   try {
-    writeFileSync(file, text, { flag: 'wx', mode: 0o600, flush: true });
+    writeFileSync(file, contents, { flag: 'wx', mode: 0o600, flush: true });
   } catch {
     throw new UsageError(`${basename(file)} cannot be written, or is there already`);
   }

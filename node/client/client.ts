@@ -2,7 +2,9 @@ import { fromBase64Url, fromHex } from '#crypto';
 import type { Backend, CID, PersonKeys } from '#crypto';
 import type { Header } from '#consensus';
 import type { Bodies, Genesis, Receipt, TransactionKind } from '#consensus/ledger';
-import { Account } from './account/account.ts';
+import { Account, unlockAccount } from './account/account.ts';
+import { withFormerKeys } from './account/former-roots.ts';
+import type { AccountAccess } from './account/key-replacement.ts';
 import { certifiedHeadSchema, statusSchema } from './wire/api.ts';
 import type { NodeStatus } from './wire/api.ts';
 import type { StoredBlock } from './wire/block-exchange.ts';
@@ -149,8 +151,20 @@ export function createClient(init: ConnectionInit): PhrClient {
     people: bindMethods(new People(connection)),
     records: bindMethods(records),
     recoveries: bindMethods(new Recoveries(connection, keyrings)),
-    rotation: bindMethods(new Rotation(connection)),
+    rotation: bindMethods(new Rotation(connection, accountAccess(init, connection))),
     sharing: bindMethods(sharing),
+  };
+}
+
+/** The same node and vault for other keys. Kept keyrings are left out, because they are sealed under one root. */
+function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): AccountAccess {
+  const { keptKeyrings: _, ...shared } = init;
+  const { baseUrl, backend, genesis: genesisBytes, members, fetch } = init;
+  const node = { baseUrl, backend, genesisBytes, members, chainId, vault, ...(fetch && { fetch }) };
+  return {
+    clientOf: (keys) => createClient({ ...shared, vault, keys }),
+    withFormerKeys: (keys, options) => withFormerKeys(node, keys, options),
+    unlock: (unlock, options) => unlockAccount({ ...node, nodeId: fromHex(init.nodeId) }, unlock, options),
   };
 }
 

@@ -3,6 +3,7 @@ import type { Backend, PersonKeys } from '#crypto';
 import { chainIdOf, decodeGenesis } from '#consensus/ledger';
 import { unlockAccount } from './account/account.ts';
 import type { Unlock } from './account/account.ts';
+import { withFormerKeys } from './account/former-roots.ts';
 import { emptyVault } from './account/vault.ts';
 import { statusSchema } from './wire/api.ts';
 import { createClient } from './client.ts';
@@ -43,7 +44,8 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
   );
   const shared = { baseUrl, backend, fetch: fetchFunction, vault, members, isNodeIdClaimed: true };
   const place = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
-  const keys = init.keys ?? (await unlockAccount(place, init.unlock, options));
+  const opened = init.keys ?? (await unlockAccount(place, init.unlock, options));
+  const keys = await withFormerKeys(place, opened, options);
   const client = createClient({ ...shared, genesis, nodeId, keys, reportStore: init.reportStore });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
   if (!isFounder && !(await client.consortium.members(options)).some(({ id }) => toHex(id) === nodeId))

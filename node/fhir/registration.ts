@@ -109,12 +109,12 @@ export class PatientRegistration {
     await identities.ensureKey(options);
     const identity = { familyName: family, givenNames: given, birthDate };
     const { identifiers, matches } = await identities.check(id, identity, options);
-    const [match] = matches;
-    if (match === undefined) return identifiers;
+    if (matches.length === 0) return identifiers;
     await people.refuse(id, undefined, options);
+    // No account number: it links a name to everything on the ledger, for life.
     throw new FhirError(409, {
       code: 'duplicate',
-      diagnostics: `${place}: somebody with this name and date of birth is registered as Patient/${toHex(match.person)}; an administrator assigns the doctor`,
+      diagnostics: `${place}: somebody with this name and date of birth is registered already; an administrator assigns the doctor`,
       expression: place,
     });
   }

@@ -7,7 +7,7 @@ import type { LedgerStore } from '#storage';
 const ROOM = 'recovered-accounts';
 
 /**
- * To whom a recovery gave which keys. An id is the hash of the first keys, so the new recovery code alone does not tell it, and
+ * To whom a recovery or a replacement gave which keys. An id is the hash of the first keys, so the new recovery code alone does not tell it, and
  * its owner can read nothing of the ledger before she is in. Both stand on the ledger; a stranger knows neither.
  */
 export class RecoveredAccounts {
@@ -21,7 +21,7 @@ export class RecoveredAccounts {
 
   committed(events: readonly Pick<LedgerEvent, 'kind' | 'persons'>[]): void {
     for (const { kind, persons } of events) {
-      if (kind !== 'recovery.finish') continue;
+      if (kind !== 'recovery.finish' && kind !== 'person.rotate-keys') continue;
       // Her doctors are among them: whose keys are their first needs no row.
       for (const person of persons.flatMap((id) => readPerson(this.#get, id) ?? [])) {
         const keys = personIdOf(person.keys);

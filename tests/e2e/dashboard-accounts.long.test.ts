@@ -3,11 +3,13 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, fromBase64Url, fromHex, nobleBackend, rootFromRecoveryCode } from '#crypto';
 import { eventually } from '../unit/dashboard/harness.ts';
-import { DashboardWorld, go, openDoor, signIn } from './dashboard-world.ts';
+import { DashboardWorld, go, objections, openDoor, signIn } from './dashboard-world.ts';
+import { replaceKeys } from './journey-steps.ts';
 import { say } from './words.ts';
 
 const NAME = 'maria';
 const FIRST = 'seven storks over the mill';
+const BETWEEN = 'eight otters beside the lock';
 const SECOND = 'nine geese under the bridge';
 
 let world: DashboardWorld;
@@ -145,22 +147,20 @@ describe('an account', () => {
     await context.close();
   });
 
-  it('opens with the recovery code alone, and the passphrase of then stops', async () => {
+  it('gets new keys when a patient enters a recovery code, and the old code and passphrase stop working', async () => {
     const { page, context } = await world.window();
     await page.goto('/recover/code');
     await page
       .getByLabel(say('account.recovery.title'), { exact: true })
       .fill(code.toLowerCase().replaceAll('-', ' '));
     await page.getByRole('button', { name: say('public.recover.action') }).click();
-    await heading(page, 'You are in').waitFor();
-    await page.getByLabel(say('account.name.label')).fill(NAME);
-    await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(SECOND);
-    await page.getByLabel(say('public.passphrase.again')).fill(SECOND);
-    await page.getByRole('button', { name: say('account.passphrase.title') }).click();
-    await page.getByText(say('account.passphrase.changed')).waitFor();
-    // The windows of before were closed, not signed out: whoever has one of them is still in.
-    await page.getByRole('button', { name: say('account.sessions.end-others') }).click();
-    await page.getByText(say('account.sessions.only')).waitFor();
+    await heading(page, say('keys.code.title')).waitFor();
+    // The code alone gives a patient no session, so the replacement cannot be skipped.
+    expect(await page.evaluate(async () => (await fetch('/api/v1/wraps')).status)).toBe(401);
+    const used = code;
+    code = await replaceKeys(page, NAME, BETWEEN);
+    await page.getByText(say('keys.access.mail')).waitFor();
+    expect(await objections(page)).toEqual([]);
     await page.getByRole('button', { name: say('design.continue') }).click();
     await page.waitForURL((url) => url.pathname === '/patient');
     await context.close();
@@ -168,12 +168,48 @@ describe('an account', () => {
     const later = await world.window();
     await signIn(later.page, NAME, FIRST);
     await later.page.getByText(say('error.open-failed.message')).waitFor();
-    await signIn(later.page, NAME, SECOND);
+    await later.page.goto('/recover/code');
+    await later.page.getByLabel(say('account.recovery.title'), { exact: true }).fill(used);
+    await later.page.getByRole('button', { name: say('public.recover.action') }).click();
+    await later.page.getByText(say('public.recover.unknown')).waitFor();
+    await signIn(later.page, NAME, BETWEEN);
     await later.page.waitForURL((url) => url.pathname === '/patient');
     await go(later.page, '/account/recovery');
     await later.page.getByLabel(say('account.recovery.code')).fill(code);
     await later.page.getByRole('button', { name: say('account.recovery.practise.action') }).click();
     await later.page.getByText(say('account.recovery.good')).waitFor();
+    await later.context.close();
+  });
+
+  it('replaces its keys from the account page, and the new passphrase finishes that after a closed tab', async () => {
+    const { page, context } = await world.window();
+    await signIn(page, NAME, BETWEEN);
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await go(page, '/account/keys');
+    await page.getByLabel(say('account.confirm.passphrase')).fill(BETWEEN);
+    await page.getByText(say('keys.access.mail')).waitFor();
+    await page.getByRole('button', { name: say('account.confirm.action'), exact: true }).click();
+    await heading(page, say('keys.code.title')).waitFor();
+    code = (await page.locator('#recovery-code span').allTextContents()).join('-');
+    await page.getByLabel(say('public.sheet.kept')).check();
+    await page.getByRole('button', { name: say('design.continue') }).click();
+    const choose = async (passphrase: string): Promise<void> => {
+      await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(passphrase);
+      await page.getByLabel(say('public.passphrase.again')).fill(passphrase);
+      await page.getByRole('button', { name: say('keys.action') }).click();
+    };
+    await choose(BETWEEN);
+    await page.getByText(say('keys.passphrase.used')).first().waitFor();
+    await context.route('**/api/v1/transactions', (route) => route.abort());
+    await choose(SECOND);
+    await page.getByText(say('keys.unfinished'), { exact: true }).waitFor();
+    await context.close();
+
+    const later = await world.window();
+    await signIn(later.page, NAME, SECOND);
+    await later.page.waitForURL((url) => url.pathname === '/patient');
+    await signIn(later.page, NAME, BETWEEN);
+    await later.page.getByText(say('error.open-failed.message')).waitFor();
     await later.context.close();
   });
 
@@ -202,7 +238,7 @@ describe('an account', () => {
     const forged = { ...start, signature: start.signature.with(3, (start.signature[3] ?? 0) ^ 1) };
     await expect(administrator.recoveries.start(forged)).rejects.toMatchObject({ code: 'refused' });
     await administrator.recoveries.start(start);
-    const owner = derivePersonKeys(nobleBackend, rootFromRecoveryCode(code));
+    const owner = { ...derivePersonKeys(nobleBackend, rootFromRecoveryCode(code)), id: fromHex(person) };
     await (await world.client(owner)).recoveries.veto(fromHex(person));
     expect((await administrator.recoveries.find(fromHex(person)))?.status).toBe('vetoed');
     await context.close();

@@ -4,7 +4,15 @@ import { fromHex } from '#crypto';
 import type { PhrClient } from '#node/client';
 import { objections } from './dashboard-world.ts';
 import { MovedTime } from './journey-clock.ts';
-import { applyAsPatient, arrive, enter, enterOnceApproved, PASSPHRASE, press } from './journey-steps.ts';
+import {
+  applyAsPatient,
+  arrive,
+  enter,
+  enterOnceApproved,
+  PASSPHRASE,
+  press,
+  replaceKeys,
+} from './journey-steps.ts';
 import { activate, type } from './keyboard.ts';
 import { say } from './words.ts';
 
@@ -95,17 +103,12 @@ describe('a lost phone', () => {
     await page.context().close();
   });
 
-  it('a new browser opens the record with the code alone, and takes a new passphrase', async () => {
+  it('a new browser opens the record with the code alone, and gets new keys', async () => {
     const page = await time.window('north');
     await page.goto('/recover/code');
     await type(page.getByLabel(say('public.sheet.title'), { exact: true }), code.toLowerCase());
     await press(page, say('public.recover.action'));
-    await page.getByRole('heading', { level: 1, name: say('public.recover.inside') }).waitFor();
-    await type(page.getByLabel(say('public.sign-in.name')), 'maria');
-    await type(page.getByLabel(say('public.sign-in.passphrase'), { exact: true }), NEW_PASSPHRASE);
-    await type(page.getByLabel(say('public.passphrase.again')), NEW_PASSPHRASE);
-    await press(page, say('account.passphrase.title'));
-    await page.getByText(say('account.passphrase.changed')).waitFor();
+    code = await replaceKeys(page, 'maria', NEW_PASSPHRASE);
     await press(page, say('design.continue'));
     await activate(page.getByRole('link', { name: say('patient.home.records') }));
     await page.getByRole('link', { name: /Blood pressure\s*128\/82/ }).waitFor();

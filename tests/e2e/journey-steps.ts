@@ -84,6 +84,20 @@ async function finish(page: Page, { account }: Applicant): Promise<{ id: string;
   return { id, code };
 }
 
+/** The steps of a replacement of keys, up to the page that confirms it. @returns the new recovery code */
+export async function replaceKeys(page: Page, account: string, passphrase: string): Promise<string> {
+  await page.getByRole('heading', { level: 1, name: say('keys.code.title') }).waitFor();
+  const code = (await page.locator('#recovery-code span').allTextContents()).join('-');
+  await tick(page.getByLabel(say('public.sheet.kept')));
+  await press(page, say('design.continue'));
+  await page.getByLabel(say('public.sign-in.name')).fill(account);
+  await type(page.getByLabel(say('public.sign-in.passphrase'), { exact: true }), passphrase);
+  await type(page.getByLabel(say('public.passphrase.again')), passphrase);
+  await press(page, say('keys.action'));
+  await page.getByRole('heading', { level: 1, name: say('keys.done.title') }).waitFor();
+  return code;
+}
+
 /** Administrators stand in the genesis with their keys; here one gets an account at her own node. */
 export async function administratorAt(world: DashboardWorld, at: string, which: 0 | 1): Promise<Page> {
   const name = world.node(at).administrators[which];

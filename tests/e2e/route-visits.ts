@@ -52,8 +52,15 @@ export function visitsOf(world: ClinicWorld, found: Found): ReadonlyMap<string, 
   const person = `/administrator/people/${id(PATIENT)}`;
   return new Map<string, Visit>([
     ...by(null, '/', '/register/patient', '/register/professional', '/application', '/recover'),
-    ...by(null, '/recover/code', '/recover/clinic', '/verify', '/about', '/network'),
-    ...by(PATIENT, '/account', '/account/passkeys', '/account/passphrase', '/account/recovery'),
+    ...by(null, '/recover/code', '/replace-keys', '/recover/clinic', '/verify', '/about', '/network'),
+    ...by(
+      PATIENT,
+      '/account',
+      '/account/passkeys',
+      '/account/passphrase',
+      '/account/recovery',
+      '/account/keys',
+    ),
     ...by(PATIENT, '/patient/card', '/account/sessions', '/account/application', '/account/institution'),
     ...by(PATIENT, '/patient', '/patient/records', '/patient/add', '/patient/accesses', '/patient/sharing'),
     ...by(PATIENT, '/patient/sharing/new', '/patient/doctors', '/patient/emergency', '/patient/devices'),

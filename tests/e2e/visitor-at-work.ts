@@ -40,19 +40,12 @@ export function visitorAtWork(clinic: () => ClinicWorld): void {
     await follow(say('public.recover.code'));
     await type(say('public.recover.code.label'), code);
     await enter();
-    await hear(say('public.recover.inside'));
-    expect(await page.getByLabel(say('public.sign-in.name')).inputValue()).toBe(account);
-    await type(say('public.sign-in.passphrase'), `${PASSPHRASE} again`);
-    await type(say('public.passphrase.again'), `${PASSPHRASE} again`);
-    await enter();
-    await hear(say('account.passphrase.changed'));
-    expect(await page.getByRole('button', { name: say('public.recover.later') }).count()).toBe(0);
-    await press(say('design.continue'));
+    // An applicant keeps her keys, and gets no passphrase that would outlast the approval.
     await hear(say('account.application.title'));
     await arrive(page, '/account/recovery');
     // The name of the account comes after the form.
     await page.getByLabel(say('account.confirm.name')).waitFor({ state: 'detached' });
-    await type(say('account.confirm.passphrase'), `${PASSPHRASE} again`);
+    await type(say('account.confirm.passphrase'), PASSPHRASE);
     await enter();
     await hear(say('account.recovery.hide'));
     await press(say('shell.sign-out'));

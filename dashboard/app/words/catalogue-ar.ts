@@ -1,3 +1,4 @@
+import { words as keys } from '../pages/account/keys-words/ar.ts';
 import { words as ties } from '../pages/account/ties-words/ar.ts';
 import { words as account } from '../pages/account/words/ar.ts';
 import { words as administrator } from '../pages/administrator/words/ar.ts';
@@ -24,6 +25,7 @@ export { ARABIC as wording } from './reading/arabic.ts';
 export const words: Words = {
   ...base,
   ...ties,
+  ...keys,
   ...account,
   ...administrator,
   ...auditor,

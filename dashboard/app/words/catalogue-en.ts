@@ -1,3 +1,4 @@
+import { words as keys } from '../pages/account/keys-words/en.ts';
 import { words as ties } from '../pages/account/ties-words/en.ts';
 import { words as account } from '../pages/account/words/en.ts';
 import { words as administrator } from '../pages/administrator/words/en.ts';
@@ -20,6 +21,7 @@ import { words as errors } from './errors/en.ts';
 export const words = {
   ...base,
   ...ties,
+  ...keys,
   ...account,
   ...administrator,
   ...auditor,

@@ -11,6 +11,8 @@ export interface Way {
   readonly secrets: AccountSecrets;
   readonly label: string;
   readonly labelKey: Uint8Array;
+  /** What to wrap instead of the root and the account's id. */
+  readonly contents?: Uint8Array;
 }
 
 /**
@@ -19,11 +21,13 @@ export interface Way {
  */
 export async function addWay(
   connection: Connection,
-  { kind, secrets, label, labelKey }: Way,
+  { kind, secrets, label, labelKey, contents }: Way,
   options: CallOptions,
 ): Promise<{ lookup: string }> {
   const { keys } = connection;
-  const inner = wrapAccount(secrets, { root: keys.root, person: keys.id });
+  const inner = contents
+    ? sealAccountBox(secrets, contents)
+    : wrapAccount(secrets, { root: keys.root, person: keys.id });
   const doors = kind === 'passphrase' ? await doorsTo(connection, inner, secrets, options) : [];
   wipe(secrets.key);
   // Only passkeys and recovery codes have no doors: they cannot be guessed.

@@ -1,4 +1,5 @@
 import {
+  concatBytes,
   CryptoError,
   DOMAIN,
   derivePersonKeys,
@@ -13,6 +14,7 @@ import {
   secretsFromPasskey,
   secretsFromPassphrase,
   secretsFromRoot,
+  secretsOfFormerRoots,
   secretsOfView,
   toBase64Url,
   toHex,
@@ -57,6 +59,8 @@ export interface WrapLine {
   readonly kind: WrapKind;
   /** What its owner calls it: an account name, a device. Empty when it can not be read. */
   readonly label: string;
+  /** It was stored under other keys than this client's, and does not open them. */
+  readonly isStale: boolean;
   readonly createdAtMs: number;
 }
 
@@ -237,6 +241,15 @@ export class Account {
     await this.#add({ kind: 'recovery-code', code: this.recoveryCode() }, '', options);
   }
 
+  /** Stores the roots that these keys replaced, for `withFormerKeys`. A step of `rotation.replaceKeys`. */
+  async keepFormerRoots(options: CallOptions = {}): Promise<void> {
+    const { root, former = [] } = this.#connection.keys;
+    const contents = concatBytes(...former.map((keys) => keys.root));
+    const way = { secrets: secretsOfFormerRoots(root), label: '', labelKey: this.#labelKey, contents };
+    await addWay(this.#connection, { kind: 'recovery-code', ...way }, options);
+    wipe(contents);
+  }
+
   /** The root in 14 groups of 4 letters: to be shown once and written down. */
   recoveryCode(): string {
     return recoveryCodeOf(this.#connection.keys.root);
@@ -254,7 +267,10 @@ export class Account {
   async wraps(options: CallOptions = {}): Promise<WrapLine[]> {
     const { api } = this.#connection;
     const { wraps } = await api.json({ method: 'GET', path: '/wraps' }, wrapsSchema, options);
-    return wraps.map(({ label, ...wrap }) => ({ ...wrap, label: this.#openLabel(wrap.lookup, label) }));
+    return wraps.map((wrap) => {
+      const label = this.#openLabel(wrap.lookup, wrap.label);
+      return { ...wrap, label: label ?? '', isStale: label === undefined };
+    });
   }
 
   /** @param lookup hex, as `wraps` names it */
@@ -344,12 +360,12 @@ export class Account {
     return kdf(DOMAIN.account, this.#connection.keys.root, [utf8('label')], 32);
   }
 
-  #openLabel(lookup: string, label: string): string {
+  #openLabel(lookup: string, label: string): string | undefined {
     try {
       const secrets = { lookup: fromHex(lookup), key: this.#labelKey };
       return new TextDecoder('utf-8', { fatal: true }).decode(openAccountBox(secrets, fromBase64Url(label)));
     } catch {
-      return '';
+      return undefined;
     }
   }
 }

@@ -31,7 +31,7 @@ export function profileBlock(
   if (!parsed.success) throw new ClientError('input-invalid', { what: 'profile' });
   const shown = { ...parsed.data, birthDate: '', sex: '', contact: '', message: '' } satisfies Profile;
   const boxes = [keys.publicKeys, ...init.administrators].slice(0, RECIPIENTS_MAX).map((recipient) => {
-    const to = personIdOf(recipient);
+    const to = recipient === keys.publicKeys ? keys.id : personIdOf(recipient);
     const box = sealBox(backend, {
       sender: { id: keys.id, secretKey: keys.sign.secretKey },
       recipientSeal: recipient.seal,

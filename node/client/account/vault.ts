@@ -10,6 +10,7 @@ import {
   expectMap,
   expectText,
   fromBase64Url,
+  fromHex,
   hash,
   openBox,
   sealBox,
@@ -22,6 +23,7 @@ import type { Backend, PassphraseKdf, PersonKeys } from '#crypto';
 import { KEYRING_PLACES } from '#consensus/ledger';
 import { base64Url, hex32 } from '../wire/api.ts';
 import { ClientError } from '../wire/client-error.ts';
+import { keysUnderId } from './former-keys.ts';
 import { contentsOf, decodeContents } from '../keyring/keyring-contents.ts';
 import type { KeyringContents } from '../keyring/keyring-contents.ts';
 import type { MemberTrust } from '../proven/member-history.ts';
@@ -170,8 +172,8 @@ export async function openVault(
   if (!parsed.success) throw new ClientError('input-invalid', { what: 'vault' });
   const { person, wrappedRoot, contents } = parsed.data;
   const root = await unwrapRoot({ wrapped: fromBase64Url(wrappedRoot), passphrase: init.passphrase });
-  const keys = derivePersonKeys(backend, root);
-  if (toHex(keys.id) !== person) throw new CryptoError('open-failed');
+  // After a change of keys the root no longer gives the id. The box below opens only under the right one.
+  const keys = keysUnderId(derivePersonKeys(backend, root), fromHex(person));
   const bytes = openBox(backend, {
     senderPublicKey: keys.sign.publicKey,
     senderId: keys.id,

@@ -137,7 +137,11 @@ export class ReportQueue {
   /** By name; undefined for a line that does not open. */
   async #list(): Promise<Map<string, AccessReport | undefined>> {
     const boxes = (await this.#connection.reportStore?.list(this.#prefix())) ?? [];
-    return new Map([...boxes].map(([name, box]) => [name, reportIn(this.#keys(), name, box)]));
+    const open = (name: string, box: Uint8Array): AccessReport | undefined => {
+      const former = (this.#connection.keys.former ?? []).map(({ root, id }) => draftKeys(root, id));
+      return [this.#keys(), ...former].map((keys) => reportIn(keys, name, box)).find(Boolean);
+    };
+    return new Map([...boxes].map(([name, box]) => [name, open(name, box)]));
   }
 
   /** Follows from the person's id, not from her keys: after a change of keys, older lines are still noticed. */

@@ -97,6 +97,19 @@ describe('reading without a quorum', () => {
     expect(await failure(doctor.records.openAll(hits))).toBe('not-permitted');
   });
 
+  it('sends a line that was stored before the doctor replaced her keys', async () => {
+    const { network, alice, reportStore, doctor, hits, ids, opened } = await scene();
+    network.tampering = { isStopped: true };
+    await doctor.records.openAll(hits);
+    network.tampering = {};
+    const { keys } = await alice.rotation.rotate(network.person('alice again'));
+    expect(await failure(network.client(keys, { reportStore }).records.flushReports())).toBe(
+      'record-invalid',
+    );
+    await network.client({ ...keys, former: [alice.keys] }, { reportStore }).records.flushReports();
+    expect(await opened()).toEqual(ids);
+  });
+
   it('reports a covering doctor after the cover has run out, and opens nothing more for him', async () => {
     const { network, maria, bob, patient, start, search, ids, opened } = await scene();
     await maria.guardians.cover({ patient, doctors: [bob.keys.id], untilMs: network.timeMs + HOUR_MS });

@@ -104,9 +104,12 @@ describe('a program that creates patients', () => {
     expect(codes.length).toBe(before + 1);
   });
 
-  it('is told of who is registered already, and of who has no name', async () => {
+  it('is told of a duplicate without the account number, and of a missing name', async () => {
     const again = { ...JOHN, telecom: [{ system: 'phone', value: '555' }] };
-    expect(await refusal(post(again))).toMatchObject({ status: 409, issues: [{ code: 'duplicate' }] });
+    const duplicate = await refusal(post(again));
+    expect(duplicate).toMatchObject({ status: 409, issues: [{ code: 'duplicate' }] });
+    expect(JSON.stringify(duplicate)).toContain('registered already');
+    expect(JSON.stringify(duplicate)).not.toMatch(/[0-9a-f]{16}/);
     const nameless = { resourceType: 'Patient', gender: 'male' };
     expect((await refusal(post(nameless))).issues[0]?.expression).toBe('Patient.name');
   });

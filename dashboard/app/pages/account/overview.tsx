@@ -12,6 +12,7 @@ const PLACES = [
   ['/account/passkeys', 'passkeys'],
   ['/account/passphrase', 'passphrase'],
   ['/account/recovery', 'recovery'],
+  ['/account/keys', 'keys'],
   ['/account/sessions', 'sessions'],
   ['/account/institution', 'institution'],
 ] as const;

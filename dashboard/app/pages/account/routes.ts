@@ -29,6 +29,13 @@ export const accountRoutes: Route[] = [
     title: 'account.recovery.title',
     page: () => import('./recovery.tsx'),
   },
+  { path: '/account/keys', role: 'signed-in', title: 'account.keys.title', page: () => import('./keys.tsx') },
+  {
+    path: '/replace-keys',
+    role: 'public',
+    title: 'account.keys.title',
+    page: () => import('./replace-keys.tsx'),
+  },
   {
     path: '/account/sessions',
     role: 'signed-in',

@@ -13,19 +13,27 @@ import {
 import type { Problem } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
+import type { CodeEntry } from '../../worker/account/key-replacement.ts';
 import { t } from '../../words/translate.ts';
 import { FirstPassphrase } from '../account/passphrase.tsx';
+import { beginReplacement } from '../account/replacement.ts';
 import { arrive } from './arrival.ts';
-import type { Entry } from './unlock-form.tsx';
 import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
 
-/** Back in with the recovery code alone; then a new passphrase. */
+type Entry = Exclude<CodeEntry, { kind: 'replace' }>;
+
+/** Back in with the recovery code alone; then a new passphrase, or new keys for a patient. */
 export function Page() {
   const [entry, setEntry] = useState<Entry>();
   if (entry?.kind === 'in') {
     return (
       <Outcome>
         <Frame title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
+          {entry.obstacle === 'too-many-changes' ? (
+            <Notice tone="halt">
+              <p>{t('keys.obstacle.too-many-changes')}</p>
+            </Notice>
+          ) : null}
           <FirstPassphrase onDone={() => arrive(entry)} />
         </Frame>
       </Outcome>
@@ -42,7 +50,7 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
   const [code, setCode] = useState('');
   const [person, setPerson] = useState('');
   const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const unlock = useAction('account.unlock');
+  const unlock = useAction('account.enter-by-code');
   const submit = async (): Promise<void> => {
     const number = numberIn(person);
     const found = [
@@ -51,7 +59,11 @@ function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entr
     ];
     setProblems(found);
     if (found.length > 0) return;
-    onEntry(await unlock.run({ kind: 'recovery-code', code, person: number }));
+    const opened = await unlock.run({ code, person: number });
+    if (opened?.kind === 'replace') beginReplacement({ ...opened.replacement, isByCode: true });
+    // No passphrase for an applicant: it would let her go on with the keys of this code after the approval.
+    else if (opened?.obstacle === 'not-active') arrive(opened);
+    else onEntry(opened);
   };
   return (
     <Form onSubmit={submit} problems={problems}>

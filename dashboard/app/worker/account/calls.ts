@@ -4,6 +4,13 @@ import type { WorkerContext } from '../context.ts';
 import { unsentDraftsOf } from '../draft/calls.ts';
 import { enter, keysOf } from './entry.ts';
 import type { UnlockInput } from './entry.ts';
+import {
+  accessView,
+  beginReplacement,
+  enterByCode,
+  replaceKeys,
+  replacementStatus,
+} from './key-replacement.ts';
 import { statusOf } from './node-status.ts';
 import { register } from './registration.ts';
 import { placeOf } from './place.ts';
@@ -143,6 +150,12 @@ export const accountCalls = {
     const { height } = await client.recoveries.veto(fromHex(person), { signal });
     return { height };
   },
+
+  'account.enter-by-code': enterByCode,
+  'account.replacement-status': replacementStatus,
+  'account.begin-replacement': beginReplacement,
+  'account.replace-keys': replaceKeys,
+  'account.access': accessView,
 
   'account.request-recovery': requestRecovery,
 

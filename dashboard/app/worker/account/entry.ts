@@ -1,7 +1,7 @@
 import type { PersonKeys } from '#crypto';
 import { fromHex, toHex } from '#crypto';
 import type { Person } from '#consensus/ledger';
-import { ClientError, createClient, unlockAccount } from '#node/client';
+import { ClientError, createClient, unlockAccount, withFormerKeys } from '#node/client';
 import type { PhrClient, Unlock } from '#node/client';
 import { learnInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../context.ts';
@@ -42,7 +42,7 @@ export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: Per
     genesis: place.genesisBytes,
     nodeId: toHex(place.nodeId),
     backend: place.backend,
-    keys,
+    keys: await withFormerKeys(place, keys, { signal: context.signal }),
     members: place.members,
     vault: await keptVault(toHex(place.chainId)),
     keptKeyrings: async () => keptKeyrings(keys),
@@ -62,15 +62,8 @@ export async function enter(
 ): Promise<Entry> {
   const { signal } = context;
   const client = await clientOf(context, keys);
-  try {
-    if (from === 'sign-in') await client.signIn({ signal });
-  } catch (error) {
-    const api = error instanceof ClientError ? error.api : undefined;
-    const state = api?.facts?.['state'];
-    if (api?.code === 'forbidden' && typeof state === 'string') return { kind: 'closed', state };
-    if (api?.code === 'unauthorized') return { kind: 'unknown' };
-    throw error;
-  }
+  const refusal = from === 'sign-in' ? await signIn(client, signal) : undefined;
+  if (refusal !== undefined) return refusal;
   const self = await client.people.myself({ signal });
   await learnInstitutions(client, { signal });
   if (self === undefined || self.role === 'device' || self.role === 'node') return { kind: 'unknown' };
@@ -84,6 +77,24 @@ export async function enter(
   context.account.enter({ client, person });
   renewKeysLater(context);
   return { kind: 'in', person };
+}
+
+/** Opens a session, or says why the node gives none. New keys whose replacement was interrupted finish it first. */
+export async function signIn(client: PhrClient, signal: AbortSignal): Promise<Entry | undefined> {
+  try {
+    await client.signIn({ signal }).catch(async (error: unknown) => {
+      const isUnknown = error instanceof ClientError && error.api?.code === 'unauthorized';
+      if (!isUnknown || client.keys.former === undefined) throw error;
+      await client.rotation.resume({ signal });
+    });
+    return undefined;
+  } catch (error) {
+    const api = error instanceof ClientError ? error.api : undefined;
+    const state = api?.facts?.['state'];
+    if (api?.code === 'forbidden' && typeof state === 'string') return { kind: 'closed', state };
+    if (api?.code === 'unauthorized') return { kind: 'unknown' };
+    throw error;
+  }
 }
 
 /** As she calls herself; an account that waits can not read its own application yet. */

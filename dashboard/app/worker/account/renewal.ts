@@ -6,7 +6,7 @@ import type { WorkerContext } from '../context.ts';
 const AFTER_MS = 10_000;
 
 /**
- * Some time after the sign-in: makes a passphrase anew that opens the account alone, and looks after the keys of everybody
+ * Some time after the sign-in: makes a passphrase anew that opens the account alone, finishes a replacement of keys, and looks after the keys of everybody
  * whom the person has keys of. A patient's devices write on with their old keys until somebody in charge of her does so.
  */
 export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): void {
@@ -15,6 +15,7 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
   const renew = async (): Promise<void> => {
     if (!isHere()) return;
     await client.account.strengthenPassphrase();
+    if (client.keys.former !== undefined) await client.rotation.resume().catch(() => undefined);
     const isHolder = person.role === 'patient' || person.role === 'doctor';
     if (isHolder && person.state === 'active') await renewKeys(client, isHere);
   };

@@ -11,6 +11,12 @@ export interface Draft {
   isRegistered: boolean;
 }
 
+/** Overwrites the secrets of these keys and of those that they replaced. */
+export function wipeKeys(keys: PersonKeys): void {
+  for (const { root, sign, seal, delegate } of [keys, ...(keys.former ?? [])])
+    wipe(root, sign.secretKey, seal.secretKey, delegate.secret);
+}
+
 /** Whose keys the worker holds. Nothing of it is ever written anywhere. */
 export class AccountState {
   #signedIn: SignedIn | undefined;
@@ -89,7 +95,7 @@ export class AccountState {
     const keys = this.#signedIn?.client.keys;
     // What this code holds is overwritten; copies that the engine made are collected with the worker's memory.
     if (keys !== undefined) {
-      wipe(keys.root, keys.sign.secretKey, keys.seal.secretKey, keys.delegate.secret);
+      wipeKeys(keys);
       for (const keyring of this.#signedIn?.client.vault.keyrings ?? []) {
         for (const { seed } of keyring.seeds) wipe(seed);
       }

@@ -92,7 +92,7 @@ export const words: Translation<typeof en> = {
   'account.passkeys.keep': 'إبقاؤه',
   'account.devices.title': 'جهاز آخر',
   'account.devices.text':
-    'افتح هذه الصفحة هناك وسجّل الدخول باسم حسابك وعبارة المرور، أو برمز الاستعادة. ثم أضف مفتاح مرور لذلك الجهاز.',
+    'افتح هذه الصفحة هناك وسجّل الدخول باسم حسابك وعبارة المرور. ثم أضف مفتاح مرور لذلك الجهاز.',
   'account.passphrase.title': 'تغيير عبارة المرور',
   'account.passphrase.about': 'تتوقف القديمة فورا.',
   'account.passphrase.lead': 'تحل عبارة المرور الجديدة محل كل ما سبقها.',
@@ -137,7 +137,7 @@ export const words: Translation<typeof en> = {
   'account.sessions.only': 'لست مسجّل الدخول في مكان آخر.',
   'account.sessions.on': '{browser} على {system}',
   'account.sessions.stolen':
-    'إنهاء الجلسة يمسح المفاتيح من تلك النافذة. إن سُرق جهاز فأزل مفتاح مروره وغيّر عبارة المرور أيضا.',
+    'إنهاء الجلسة يمسح المفاتيح من تلك النافذة. إن سُرق جهاز فاستبدل مفاتيحك أيضا في «حسابي».',
   'account.browser.chrome': 'Chrome',
   'account.browser.firefox': 'Firefox',
   'account.browser.safari': 'Safari',

@@ -87,7 +87,7 @@ export const words = {
   'account.passkeys.keep': 'Keep it',
   'account.devices.title': 'Another device',
   'account.devices.text':
-    'Open this page there and sign in with your account name and passphrase, or with your recovery code. Then add a passkey of that device.',
+    'Open this page there and sign in with your account name and passphrase. Then add a passkey of that device.',
   'account.passphrase.title': 'Change the passphrase',
   'account.passphrase.about': 'The old one stops working at once.',
   'account.passphrase.lead': 'The new passphrase takes the place of every older one.',
@@ -133,7 +133,7 @@ export const words = {
   'account.sessions.only': 'You are signed in nowhere else.',
   'account.sessions.on': '{browser} on {system}',
   'account.sessions.stolen':
-    'Ending a session wipes the keys from that window. If a device was stolen, also remove its passkey and change your passphrase.',
+    'Ending a session wipes the keys from that window. If a device was stolen, also replace your keys under “My account”.',
   'account.browser.chrome': 'Chrome',
   'account.browser.firefox': 'Firefox',
   'account.browser.safari': 'Safari',

@@ -1,0 +1,50 @@
+import { Data, Link, Panel, Summary } from '../../design/index.ts';
+import type { SummaryRow } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { Who } from '../../worker/directory.ts';
+import { t } from '../../words/translate.ts';
+import { Ready } from '../parts/ready.tsx';
+
+/** What a patient's account has set up. New keys change none of it, so she checks it after a replacement. */
+export function AccessReview() {
+  const access = useCall('account.access', undefined);
+  return (
+    <Panel title={t('keys.access.title')}>
+      <p>{t('keys.access.text')}</p>
+      <Ready state={access}>
+        {({ doctors, guardians, shares, devices, hasEmergencyAccess, movingTo, mailAddress }) => (
+          <Summary
+            rows={[
+              row('doctors', '/patient/doctors', doctors.map(nameOf)),
+              row('guardians', '/patient/guardians', guardians.map(nameOf)),
+              row('shares', '/patient/sharing', shares.map(nameOf)),
+              row('devices', '/patient/devices', devices === 0 ? [] : [String(devices)]),
+              row('emergency', '/patient/emergency', hasEmergencyAccess ? [t('keys.on')] : []),
+              row('move', '/account/institution', movingTo === null ? [] : [movingTo]),
+              row('mail', '/account', mailAddress === null ? [] : [mailAddress]),
+            ]}
+          />
+        )}
+      </Ready>
+    </Panel>
+  );
+}
+
+type Subject = 'doctors' | 'guardians' | 'shares' | 'devices' | 'emergency' | 'move' | 'mail';
+
+const nameOf = ({ id, name, home }: Who): string => `${name || id.slice(0, 8)} (${home})`;
+
+/** Each item links to the page where it can be ended. */
+const row = (subject: Subject, to: string, items: readonly string[]): SummaryRow => ({
+  label: t(`keys.access.${subject}`),
+  value:
+    items.length === 0
+      ? t(subject === 'emergency' ? 'keys.off' : 'keys.none')
+      : items.map((item, i) => (
+          <div key={i}>
+            <Link to={to}>
+              <Data>{item}</Data>
+            </Link>
+          </div>
+        )),
+});

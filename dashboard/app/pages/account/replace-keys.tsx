@@ -1,0 +1,134 @@
+import { useEffect, useState } from 'preact/hooks';
+import { Button, Data, Form, Link, Notice, Outcome, Page as Frame, Progress } from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { t } from '../../words/translate.ts';
+import { arrive } from '../public/arrival.ts';
+import { newAccountProblems, PassphraseFields } from '../public/passphrase-fields.tsx';
+import type { NewAccount } from '../public/passphrase-fields.tsx';
+import { AccessReview } from './access-review.tsx';
+import { RecoverySheet } from './recovery-sheet.tsx';
+import { takeReplacement } from './replacement.ts';
+import type { Begun } from './replacement.ts';
+
+/** The page can take the account over and has no lock, so it forgets the codes when it is left alone. */
+const ABANDONED_MS = 15 * 60_000;
+
+type Replaced = OutputOf<'account.replace-keys'>;
+
+/** The new recovery code, then a new passphrase, then the change. Nothing changes before the person has stored the code. */
+export function Page() {
+  const [begun, setBegun] = useState(takeReplacement);
+  const [isStored, setStored] = useState(false);
+  const [isBusy, setBusy] = useState(false);
+  const [replaced, setReplaced] = useState<Replaced>();
+  useEffect(() => {
+    if (isBusy) return;
+    const timer = window.setTimeout(() => setBegun(undefined), ABANDONED_MS);
+    return () => window.clearTimeout(timer);
+  }, [isStored, isBusy]);
+  if (replaced !== undefined) return <Done {...replaced} />;
+  if (begun === undefined) {
+    return (
+      <Frame title={t('account.keys.title')} lead={t('keys.interrupted')}>
+        <p>{t('keys.interrupted.text')}</p>
+        <p>
+          <Link to="/account/keys">{t('keys.interrupted.link')}</Link>
+        </p>
+      </Frame>
+    );
+  }
+  if (!isStored) {
+    return (
+      <Frame title={t('keys.code.title')} lead={t(begun.isByCode ? 'keys.code.by-code' : 'keys.code.lead')}>
+        {begun.isByCode ? <p>{t('keys.code.effects')}</p> : null}
+        <p>{t('keys.code.text')}</p>
+        <RecoverySheet code={begun.newCode} person={begun.person} onDone={() => setStored(true)} />
+      </Frame>
+    );
+  }
+  const finish = (done: Replaced): void => {
+    setReplaced(done);
+    setBegun(undefined);
+  };
+  return (
+    <Outcome>
+      <Frame title={t('keys.passphrase.title')} lead={t('keys.passphrase.lead')}>
+        <PassphraseForm begun={begun} onBusy={setBusy} onDone={finish} />
+      </Frame>
+    </Outcome>
+  );
+}
+
+function PassphraseForm(props: {
+  begun: Begun;
+  onBusy: (isBusy: boolean) => void;
+  onDone: (replaced: Replaced) => void;
+}) {
+  const [values, setValues] = useState<NewAccount>({ name: props.begun.name, passphrase: '', again: '' });
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const replace = useAction('account.replace-keys');
+  const submit = async (): Promise<void> => {
+    const found = await newAccountProblems(values);
+    setProblems(found);
+    if (found.length > 0 || replace.isRunning) return;
+    props.onBusy(true);
+    const replaced = await replace.run({ ...props.begun, name: values.name, passphrase: values.passphrase });
+    props.onBusy(false);
+    if (replaced !== undefined) props.onDone(replaced);
+  };
+  const { error, step } = replace;
+  const isReused = error?.facts['what'] === 'passphrase-used';
+  const shown = isReused ? [{ field: 'new-passphrase', text: t('keys.passphrase.used') }] : [];
+  const all = problems.length > 0 ? problems : shown;
+  const working =
+    step === undefined
+      ? t('keys.working')
+      : t('keys.working.patients', { done: step.done, total: step.total });
+  return (
+    <Form onSubmit={submit} problems={all}>
+      <PassphraseFields
+        values={values}
+        set={(part) => setValues((before) => ({ ...before, ...part }))}
+        problems={all}
+      />
+      {replace.isRunning ? <Progress step={step} label={working} /> : null}
+      {error === undefined || isReused ? null : (
+        <div role="alert">
+          {/* Not `Failure`: its texts say that nothing was changed. */}
+          <Notice tone="halt" title={t('keys.unfinished')}>
+            <p>{error.what}</p>
+            <p>{t('keys.unfinished.text')}</p>
+            <Data isCode>{error.refusal ?? error.code}</Data>
+          </Notice>
+        </div>
+      )}
+      <div class="actions">
+        <Button type="submit" isBusy={replace.isRunning}>
+          {t('keys.action')}
+        </Button>
+      </div>
+    </Form>
+  );
+}
+
+function Done({ entry, isDepositWithdrawn, pending }: Replaced) {
+  return (
+    <Outcome>
+      <Frame title={t('keys.done.title')} lead={t('keys.done.lead')}>
+        <p>{t('keys.done.text')}</p>
+        {isDepositWithdrawn ? <p>{t('keys.done.deposit')}</p> : null}
+        {pending === 0 ? null : (
+          <Notice tone="wait">
+            <p>{t('keys.done.pending', { total: pending })}</p>
+          </Notice>
+        )}
+        {entry.kind === 'in' && entry.person.role === 'patient' ? <AccessReview /> : null}
+        <div class="actions">
+          <Button onClick={() => arrive(entry)}>{t('design.continue')}</Button>
+        </div>
+      </Frame>
+    </Outcome>
+  );
+}

@@ -1,0 +1,127 @@
+import { derivePersonKeys, fromHex, rootFromRecoveryCode, toHex } from '#crypto';
+import { keysUnderId, newRecoveryCode, reviewAccess } from '#node/client';
+import type { PhrClient, ReplacementObstacle } from '#node/client';
+import type { WorkerContext } from '../context.ts';
+import { institutionName, whoAre } from '../directory.ts';
+import type { Who } from '../directory.ts';
+import { dropKeyrings } from '../kept/keyrings.ts';
+import { clientOf, enter, keysOf, signIn } from './entry.ts';
+import type { Entry } from './entry.ts';
+import { placeOf } from './place.ts';
+import { wipeKeys } from './state.ts';
+
+/** A replacement that is about to happen. Nobody is signed in meanwhile, because it ends every session of the old keys. */
+export interface Replacement {
+  /** Account number, hex. */
+  person: string;
+  /** The present account name; empty when there is none. */
+  name: string;
+  oldCode: string;
+  newCode: string;
+}
+
+export type CodeEntry =
+  | { kind: 'replace'; replacement: Replacement }
+  /** `obstacle`: why a patient keeps the keys of this code. */
+  | (Entry & { obstacle?: ReplacementObstacle });
+
+/**
+ * Opens an account with its recovery code. A patient's code may come from a registrar, and nothing proves that it does
+ * not: the registrar can have replaced the keys itself. So a patient always gets new keys before she is let in.
+ */
+export async function enterByCode(
+  context: WorkerContext,
+  input: { code: string; person: string },
+): Promise<CodeEntry> {
+  const { signal } = context;
+  const client = await clientOf(context, await keysOf(context, { kind: 'recovery-code', ...input }));
+  const refusal = await signIn(client, signal);
+  if (refusal !== undefined) return refusal;
+  const self = await client.people.myself({ signal });
+  if (self?.role !== 'patient') return await enter(context, client.keys, '', 'running session');
+  const obstacle = await client.rotation.obstacle({ signal });
+  if (obstacle !== undefined)
+    return { ...(await enter(context, client.keys, '', 'running session')), obstacle };
+  const replacement = await replacementOf(client, signal);
+  await client.signOut({ signal });
+  wipeKeys(client.keys);
+  return { kind: 'replace', replacement };
+}
+
+export const beginReplacement = ({ signedIn, signal }: WorkerContext): Promise<Replacement> =>
+  replacementOf(signedIn().client, signal);
+
+async function replacementOf(
+  { account, backend, keys }: PhrClient,
+  signal: AbortSignal,
+): Promise<Replacement> {
+  const wraps = await account.wraps({ signal });
+  return {
+    person: toHex(keys.id),
+    name: wraps.find(({ kind, isStale }) => kind === 'passphrase' && !isStale)?.label ?? '',
+    oldCode: account.recoveryCode(),
+    newCode: newRecoveryCode(backend),
+  };
+}
+
+/** Replaces the keys and signs in with the new ones. After a failure, the same input resumes it. */
+export async function replaceKeys(
+  context: WorkerContext,
+  { person, name, oldCode, newCode, passphrase }: Replacement & { passphrase: string },
+): Promise<{ entry: Entry; isDepositWithdrawn: boolean; pending: number }> {
+  const { signal } = context;
+  const { backend } = await placeOf(signal);
+  const old = keysUnderId(derivePersonKeys(backend, rootFromRecoveryCode(oldCode)), fromHex(person));
+  const { rotation } = await clientOf(context, old);
+  const { client, isDepositWithdrawn, pending } = await rotation.replaceKeys(
+    { recoveryCode: newCode, credential: { name, passphrase } },
+    { signal, onProgress: ({ done, total }) => context.progress({ what: 'patients', done, total }) },
+  );
+  await dropKeyrings(old);
+  const entry = await enter(context, client.keys, name.trim(), 'running session');
+  return { entry, isDepositWithdrawn, pending: pending.length };
+}
+
+/** What stands in the way of a replacement, and how many running shares it would make unreadable. */
+export async function replacementStatus({
+  signedIn,
+  signal,
+}: WorkerContext): Promise<{ obstacle: ReplacementObstacle | null; shares: number }> {
+  const { client } = signedIn();
+  const obstacle = await client.rotation.obstacle({ signal });
+  if (obstacle !== undefined) return { obstacle, shares: 0 };
+  const [grants, { time }] = await Promise.all([
+    client.sharing.received({ signal }),
+    client.head({ signal }),
+  ]);
+  const running = grants.filter(
+    ({ revokedHeight, expiresAtMs }) => revokedHeight === null && time < expiresAtMs,
+  );
+  return { obstacle: null, shares: running.length };
+}
+
+/** `AccessReview` with names. */
+export interface AccessView {
+  doctors: Who[];
+  guardians: Who[];
+  shares: Who[];
+  devices: number;
+  hasEmergencyAccess: boolean;
+  movingTo: string | null;
+  mailAddress: string | null;
+}
+
+export async function accessView({ signedIn, signal }: WorkerContext): Promise<AccessView> {
+  const { client } = signedIn();
+  const { doctors, guardians, shares, devices, movingTo, ...rest } = await reviewAccess(client, { signal });
+  const who = await whoAre(client, [...doctors, ...guardians, ...shares].map(toHex), { signal });
+  const named = (ids: readonly Uint8Array[]): Who[] => [...new Set(ids.map(toHex))].map(who);
+  return {
+    ...rest,
+    doctors: named(doctors),
+    guardians: named(guardians),
+    shares: named(shares),
+    devices: devices.length,
+    movingTo: movingTo && institutionName(client, movingTo),
+  };
+}

@@ -1,0 +1,76 @@
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { AccountNode } from '../client/account-node.ts';
+import { openClinic } from '../client/clinic.ts';
+import type { Clinic } from '../client/clinic.ts';
+import { phr } from './run-phr.ts';
+
+const cwd = mkdtempSync(join(tmpdir(), 'phr-replace-keys-'));
+const PASSPHRASE = 'nine herons by the weir';
+let clinic: Clinic;
+let node: AccountNode;
+
+beforeAll(async () => {
+  clinic = await openClinic();
+  node = await AccountNode.open(clinic.network);
+  vi.stubGlobal('fetch', node.fetch);
+  writeFileSync(join(cwd, 'genesis'), clinic.network.genesisBytes);
+  writeFileSync(join(cwd, 'passphrase'), `${PASSPHRASE}\n`);
+});
+afterAll(async () => {
+  vi.unstubAllGlobals();
+  await node.served.dashboard.stop();
+  rmSync(cwd, { recursive: true });
+});
+
+const replace = (words: string) =>
+  phr(
+    `replace-keys --node ${node.served.origin} --genesis genesis --new-passphrase-file passphrase ${words}`.split(
+      ' ',
+    ),
+    { cwd },
+  );
+const opens = (file: string) =>
+  node.opens({ kind: 'recovery-code', code: readFileSync(join(cwd, file), 'utf8') });
+
+describe('phr replace-keys', () => {
+  it('takes an account over with its code, resumes after a lost connection, and lists who has access', async () => {
+    const { maria, alice } = clinic;
+    writeFileSync(join(cwd, 'letter'), maria.account.recoveryCode());
+    const words = '--recovery-code-file letter --new-account maria --code-out';
+    expect(await replace(`${words} letter`)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('has used'),
+    });
+    node.intercept = (path, moment) => {
+      if (path === '/transactions' && moment === 'after') throw new TypeError('connection lost');
+    };
+    expect(await replace(`${words} code`)).toMatchObject({ code: 4, out: '' });
+    node.intercept = () => undefined;
+
+    const { code, out } = await replace(`${words} code`);
+
+    expect(code).toBe(0);
+    expect(out).toMatch(new RegExp(`doctor +${toHex(alice.keys.id)}`));
+    expect(statSync(join(cwd, 'code')).mode & 0o777).toBe(0o600);
+    expect([await opens('letter'), await opens('code')]).toEqual([false, true]);
+    expect(await node.opens({ kind: 'passphrase', name: 'maria', passphrase: PASSPHRASE })).toBe(true);
+  });
+
+  it('writes a keystore that later commands can use', async () => {
+    const [administrator] = clinic.administrators;
+    writeFileSync(join(cwd, 'first'), administrator!.account.recoveryCode());
+    expect((await replace('--recovery-code-file first --code-out second --out keystore')).code).toBe(0);
+    const { code, out } = await replace(
+      '--keystore keystore --passphrase-file passphrase --code-out third --out keystore-2 --json',
+    );
+    expect([code, JSON.parse(out)]).toMatchObject([
+      0,
+      { person: toHex(administrator!.keys.id), access: null },
+    ]);
+    expect([await opens('second'), await opens('third')]).toEqual([false, true]);
+  });
+});
