@@ -77,6 +77,8 @@ export const COUNTERSIGN_WINDOW_MS = 3_600_000;
 export const REVIEWS_MAX = 24;
 /** Of these, places that institutions leave to the patient and her guardians. */
 export const REVIEWS_OF_PATIENT = 8;
+/** Waiting or open emergencies of one patient that a renewal of her deposit takes into account. */
+export const RUNNING_EMERGENCIES_MAX = 32;
 export const EMERGENCY_LIFETIME_MS_MAX = 72 * 3_600_000;
 /** Two signed votes as the protocol writes them. */
 export const EVIDENCE_BYTES_MAX = 1024;

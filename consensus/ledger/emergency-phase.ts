@@ -1,8 +1,8 @@
 import { equalBytes } from '#crypto';
 import { COUNTERSIGN_WINDOW_MS } from './bounds.ts';
 import { isMemberAt } from './membership.ts';
-import { readEmergency, readPerson, readSharing } from './schema/index.ts';
-import type { Emergency, EmergencyReview, EmergencyVerdict, Get } from './schema/index.ts';
+import { readEmergency, readKitSerial, readKitSince, readPerson, readSharing } from './schema/index.ts';
+import type { Emergency, EmergencyReview, EmergencySharing, EmergencyVerdict, Get } from './schema/index.ts';
 
 /**
  * `waiting`: for the countersignature. `lapsed`: it did not come in time, nothing was ever open. `open`: nodes release.
@@ -24,6 +24,26 @@ export function emergencyPhase(
   if (status === 'requested') return timeMs < requestedMs + COUNTERSIGN_WINDOW_MS ? 'waiting' : 'lapsed';
   if (countersignedBy === null || expiresAtMs === null) return 'lapsed';
   return status === 'open' && timeMs < expiresAtMs ? 'open' : 'over';
+}
+
+/** Whether a key generation began after the deposit was made, so that the deposit opens nothing written now. */
+export function isDepositOutdated(get: Get, { patient, height }: EmergencySharing): boolean {
+  return height <= (readKitSince(get, patient, readKitSerial(get, patient)) ?? 0);
+}
+
+/**
+ * Whether an emergency keeps a deposit from being renewed. Any doctor can send one request after another, so requests
+ * that wait do so only for an hour from the first.
+ */
+export function holdsDeposit(
+  emergency: Emergency,
+  deposit: { readonly id: Uint8Array; readonly firstRequestMs: number | null },
+  timeMs: number,
+): boolean {
+  if (!equalBytes(emergency.sharing, deposit.id)) return false;
+  const phase = emergencyPhase(emergency, timeMs);
+  if (phase !== 'waiting') return phase === 'open';
+  return timeMs < (deposit.firstRequestMs ?? emergency.timeMs) + COUNTERSIGN_WINDOW_MS;
 }
 
 /**

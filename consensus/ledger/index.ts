@@ -10,7 +10,14 @@ export { hasBoxSince, inChargeKeys, inChargeOf, needsGift, readerKeys, wasGivenK
 export { objectorKeys, objectorsOf } from './objectors.ts';
 export { readRecoverable } from './recovery-phase.ts';
 export type { Recoverable } from './recovery-phase.ts';
-export { emergencyPhase, isServed, readReleasable, verdictOf } from './emergency-phase.ts';
+export {
+  emergencyPhase,
+  holdsDeposit,
+  isDepositOutdated,
+  isServed,
+  readReleasable,
+  verdictOf,
+} from './emergency-phase.ts';
 export type { EmergencyPhase } from './emergency-phase.ts';
 export type { LedgerEvent } from './execute.ts';
 export {

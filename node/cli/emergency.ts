@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { fromHex, toHex } from '#crypto';
 import { EMERGENCY_REASONS, EMERGENCY_VERDICTS, verdictOf } from '#consensus/ledger';
 import { mapConcurrently } from '#node/client';
-import type { PhrClient } from '#node/client';
+import type { PhrClient, SummaryStatus } from '#node/client';
 import {
   EXIT,
   flagOption,
@@ -22,6 +22,16 @@ const MINUTES_MAX = 72 * 60;
 /** What was opened is for its reader alone. */
 const PRIVATE_MODE = 0o600;
 const PRIVATE_DIRECTORY_MODE = 0o700;
+
+const UNCONFIRMED = 'the summary may be out of date: an allergy, medication or condition may be missing';
+/** Why what was opened is not complete. */
+const GAPS: Readonly<Record<SummaryStatus, string>> = {
+  current: 'only part of the emergency records was opened',
+  devices: 'the summary leaves out what devices have recorded since it was last checked',
+  behind: UNCONFIRMED,
+  unknown: UNCONFIRMED,
+  off: UNCONFIRMED,
+};
 
 type Args = Pick<CommandArgs, 'values' | 'io'>;
 type Verb = (client: PhrClient, args: Args) => Promise<ExitCode>;
@@ -113,13 +123,21 @@ const open: Verb = async (client, { values, io }) => {
   for (const [i, receipt] of opened.receipts.entries()) write(`receipt-${i + 1}.json`, receipt);
   for (const { node, code } of opened.refusals) io.err(`${node.slice(0, 16)} did not release: ${code}\n`);
   for (const { node } of opened.liars) io.err(`${toHex(node).slice(0, 16)} released something false\n`);
-  const report = { records: opened.records.length, receipts: opened.receipts.length, out: directory };
+  const { complete, summary } = opened;
+  if (!complete) io.err(`warning: ${GAPS[summary]}\n`);
+  const report = {
+    records: opened.records.length,
+    receipts: opened.receipts.length,
+    complete,
+    summary,
+    out: directory,
+  };
   if (flagOption(values, 'json')) io.out(`${JSON.stringify(report)}\n`);
   else io.out(`${report.records} records and ${report.receipts} receipts in ${directory}\n`);
   return EXIT.ok;
 };
 
-/** By the patient or a guardian after an emergency: a new generation and a new deposit. */
+/** By a reader after an emergency: a new generation and a new deposit. */
 const renew: Verb = async (client, args) => {
   const given = textOption(args.values, 'patient');
   const patient = given === undefined ? client.keys.id : idOption(args.values, 'patient');
@@ -177,10 +195,10 @@ The patient is told of every step.
                [--minutes <n>] for how long (default ${MINUTES_DEFAULT}, at most ${MINUTES_MAX})
   countersign  by an administrator of the doctor's institution: --emergency <id>
   open         by the doctor: --emergency <id> --out <new directory> [--keyword <word>]...; writes the records in the clear,
-               for you alone to read, and the receipts of the openings
+               for you alone to read, and the receipts of the openings; warns when the summary may be out of date
   end          --emergency <id>
   review       once it is over, by the patient or another institution than the doctor's: --emergency <id> --verdict <${EMERGENCY_VERDICTS.join(' | ')}>
-  renew        by the patient, afterwards: a new generation that the doctor cannot open [--patient <id>]
+  renew        by the patient or her doctor, afterwards: new keys now, rather than at the next write [--patient <id>]
 
   --json                     the answer as one line of JSON${PERSON_HELP}`,
   options: {

@@ -12,7 +12,7 @@ import {
   withdrawnIn,
 } from '#node/records';
 import type { Checkpoint, ImportAnswers, ImportItem, RejectFacts, Resource } from '#node/records';
-import { withdraw } from '#node/client';
+import { ClientError, withdraw } from '#node/client';
 import type { PhrClient, Progress, UploadRecord } from '#node/client';
 import { UsageError } from './command.ts';
 
@@ -192,6 +192,7 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
       let sent = 0;
       const options = {
         signal,
+        summary: 'later' as const,
         ...(patienceMs === undefined ? {} : { patienceMs }),
         onProgress: (step: Progress) => {
           if (step.what === 'anchored') sent = step.done;
@@ -246,9 +247,20 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
       await flush();
       // The whole file has other items from here on: the next run goes through it anew and finds what is stored.
       rmSync(run.checkpointFile, { force: true });
+      await refreshSummary(run);
     }
     throw error;
   }
   await flush();
   rmSync(run.checkpointFile, { force: true });
+  await refreshSummary(run);
+}
+
+/** The import stands even if this fails: the summary is then marked as behind, and the next write tries again. */
+async function refreshSummary({ client, patient, signal }: ImportRun): Promise<void> {
+  try {
+    await client.emergencies.refresh(patient, { signal });
+  } catch (error) {
+    if (!(error instanceof ClientError || error instanceof RecordsError)) throw error;
+  }
 }

@@ -22,6 +22,7 @@ import { Care } from './sharing/care.ts';
 import { Chain } from './proven/chain.ts';
 import { Consortium } from './institutions/consortium.ts';
 import { Emergencies } from './emergency/emergency.ts';
+import { EmergencyUpkeep } from './emergency/emergency-upkeep.ts';
 import { Erasure } from './records/erasure.ts';
 import { Files } from './records/files.ts';
 import { Guardians } from './sharing/guardians.ts';
@@ -29,6 +30,7 @@ import { Identities } from './account/identity.ts';
 import { MailNotices } from './account/mail.ts';
 import { People } from './account/people.ts';
 import { Records } from './records/records.ts';
+import { AnsweredUploader } from './records/unanswered.ts';
 import { Recoveries } from './account/recovery.ts';
 import { Rotation } from './institutions/rotation.ts';
 import { Sharing } from './sharing/sharing.ts';
@@ -95,7 +97,7 @@ export function createClient(init: ConnectionInit): PhrClient {
   const connection = new Connection(init);
   const { api, state, session, submission, blocks } = connection;
   const keyrings = new Keyrings(connection);
-  const records = new Records(connection, keyrings);
+  const { records, upkeep } = recordsWithUpkeep(connection, keyrings);
   const sharing = new Sharing(connection, keyrings);
   return {
     backend: connection.backend,
@@ -142,8 +144,10 @@ export function createClient(init: ConnectionInit): PhrClient {
     care: bindMethods(new Care(connection, keyrings)),
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),
-    emergencies: bindMethods(new Emergencies(connection, keyrings, records)),
-    erasure: bindMethods(new Erasure(connection)),
+    emergencies: bindMethods(new Emergencies(connection, upkeep)),
+    erasure: bindMethods(
+      new Erasure(connection, (patient, options) => upkeep.afterErasure(patient, options)),
+    ),
     files: bindMethods(new Files(connection, { keyrings, records, sharing })),
     guardians: bindMethods(new Guardians(connection, keyrings)),
     identities: bindMethods(new Identities(connection)),
@@ -166,6 +170,24 @@ function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): Ac
     withFormerKeys: (keys, options) => withFormerKeys(node, keys, options),
     unlock: (unlock, options) => unlockAccount({ ...node, nodeId: fromHex(init.nodeId) }, unlock, options),
   };
+}
+
+/** Records whose uploads and key generations keep the emergency summary current. */
+function recordsWithUpkeep(
+  connection: Connection,
+  keyrings: Keyrings,
+): { records: Records; upkeep: EmergencyUpkeep } {
+  const uploader = new AnsweredUploader(connection, keyrings);
+  const records = new Records(connection, keyrings, {
+    async upload(init, options = {}) {
+      const uploaded = await uploader.upload(init, options);
+      await upkeep.afterUpload(init, uploaded, options);
+      return uploaded;
+    },
+  });
+  const upkeep: EmergencyUpkeep = new EmergencyUpkeep({ connection, keyrings, records, uploader });
+  keyrings.afterRenewal((patient, options) => upkeep.afterRenewal(patient, options));
+  return { records, upkeep };
 }
 
 /** Binds own and inherited methods, so that programs can detach them: `const { upload } = client.records`. */

@@ -64,6 +64,8 @@ export { mayReview } from './emergency/emergency-notices.ts';
 export type { Newest } from './proven/newest.ts';
 export type { EmergencyNotice } from './emergency/emergency-notices.ts';
 export type { EmergencyOpening } from './emergency/emergency-opening.ts';
+export type { SummaryStatus } from './emergency/summary-status.ts';
+export { SUMMARY_KEYWORD } from './emergency/summary-document.ts';
 export type { EmergencyReasonText } from './emergency/emergency-reason.ts';
 export { emergencyFacts, verifyEmergencyReceipt } from './emergency/emergency-receipt.ts';
 export type { VerifiedEmergency } from './emergency/emergency-receipt.ts';

@@ -17,6 +17,7 @@ export type IssueCode =
   | 'too-long'
   | 'too-costly'
   | 'conflict'
+  | 'incomplete'
   | 'transient'
   | 'timeout'
   | 'throttled'

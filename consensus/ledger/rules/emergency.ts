@@ -9,11 +9,10 @@ import {
   readEmergencyFor,
   readGuardians,
   readPerson,
-  readSharing,
   STATE,
 } from '../schema/index.ts';
-import type { Emergency, EmergencyReview, EmergencySharing } from '../schema/index.ts';
-import { makeDeposit, putDeposit } from './deposit.ts';
+import type { Emergency, EmergencyReview } from '../schema/index.ts';
+import { EMERGENCY_DEPOSIT_RULES, noteRunning, sharingOf } from './emergency-deposit.ts';
 import {
   append,
   isPatientOrCustodian,
@@ -24,22 +23,6 @@ import {
   requirePatientOrGuardian,
 } from './rule.ts';
 import type { Outcome, Rule, Run } from './rule.ts';
-
-/** Opting in: a box for every institution (SCHEME 7). A new deposit takes the place of the one before. */
-const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
-  requirePatient(run, body.patient);
-  requirePatientOrGuardian(run, body.patient);
-  makeDeposit(run, 'emergency', body);
-  return { patient: body.patient, audit: {} };
-};
-
-/** Opting out: nodes delete their parts, and no emergency opens anything. */
-const unshareForEmergency: Rule<'emergency.unshare'> = (run, { body }) => {
-  requirePatientOrGuardian(run, body.patient);
-  const sharing = sharingOf(run, body.patient);
-  putDeposit(run, 'emergency', { ...sharing, endedHeight: run.context.height });
-  return { patient: body.patient, audit: {} };
-};
 
 /** One at a time for a doctor and patient. It opens nothing before the doctor's institution has countersigned. */
 const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
@@ -67,6 +50,7 @@ const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
   });
   STATE.emergencyFor.write(state, body.patient, sender.id, id);
   append(state, 'emergencies-of', body.patient, id);
+  noteRunning(run, emergencyOf(run, id));
   append(state, 'emergencies-at', sender.home, id);
   const isAbroad =
     !equalBytes(patient.home, sender.home) && isMemberAt(state.get, context.height, patient.home);
@@ -93,6 +77,7 @@ const countersignEmergency: Rule<'emergency.countersign'> = (run, { body }) => {
     countersignedHeight: context.height,
     expiresAtMs: context.timeMs + emergency.lifetimeMs,
   });
+  noteRunning(run, emergencyOf(run, emergency.id));
   return outcome(run, emergency.patient, emergency.doctor, emergency.id);
 };
 
@@ -154,13 +139,6 @@ function putEmergency({ state }: Run, emergency: Emergency): void {
   STATE.emergency.write(state, emergency.id, emergency);
 }
 
-/** The deposit that the patient has made and not taken back. @throws Refused */
-function sharingOf({ state }: Run, patient: Uint8Array): EmergencySharing {
-  const sharing = readSharing(state.get, patient);
-  if (sharing === undefined || sharing.endedHeight !== null) refuse('sharing-off');
-  return sharing;
-}
-
 function emergencyOf({ state }: Run, id: Uint8Array): Emergency {
   const emergency = readEmergency(state.get, id);
   if (emergency === undefined) refuse('emergency-unknown', { emergency: toHex(id) });
@@ -190,8 +168,7 @@ function outcome(
 }
 
 export const EMERGENCY_RULES = {
-  'emergency.share': shareForEmergency,
-  'emergency.unshare': unshareForEmergency,
+  ...EMERGENCY_DEPOSIT_RULES,
   'emergency.request': requestEmergency,
   'emergency.countersign': countersignEmergency,
   'emergency.end': endEmergency,

@@ -1,6 +1,13 @@
 import { equalBytes, toHex } from '#crypto';
 import { ERASURE_REQUESTS_MAX, OBJECTION_WINDOW_MS } from '../bounds.ts';
-import { readErasureRequests, readRecord, readRecoveredHeight, RULES, STATE } from '../schema/index.ts';
+import {
+  readErasureRequests,
+  readRecord,
+  readRecoveredHeight,
+  readSummaryCoverage,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
 import type { ErasureRequest, RecordEntry } from '../schema/index.ts';
 import { dropIdentifiers, putPerson } from './person.ts';
 import { requireNotErased } from './record.ts';
@@ -37,6 +44,8 @@ const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
   }
   for (const record of found)
     STATE.record.write(state, record.id, { ...record, erasedHeight: context.height });
+  // The emergency summary may quote what was erased, or be among it.
+  if (readSummaryCoverage(state.get, patient) !== undefined) state.remove(STATE.summaryCoverage.key(patient));
   return { patient, persons: found.map(({ writer }) => writer), audit: { records } };
 };
 

@@ -6,6 +6,7 @@ import type { EntryOf } from './entry.ts';
 import {
   boxesShape,
   commitmentsShape,
+  countShape,
   heightOrNull,
   heightShape,
   holderFields,
@@ -35,7 +36,12 @@ const depositFields = {
 const share = { body: { ...depositFields, shares: boxesShape }, about: itsPatient };
 
 export const DEPOSIT_KINDS = {
-  'emergency.share': kind({ by: ['patient'], ...share }),
+  'emergency.share': kind({
+    by: ['patient', 'doctor'],
+    ...share,
+    /** Marks an automatic renewal: the kit serial of the key generation that is deposited. */
+    orWith: { renewsFor: countShape },
+  }),
   'emergency.unshare': kind({ by: ['patient'], priority: true, body: { patient: idShape } }),
   'recovery.share': kind({ by: PERSON_ROLES, ...share }),
   'recovery.unshare': kind({ by: PERSON_ROLES, priority: true, body: {} }),

@@ -1,12 +1,13 @@
 /** Access in an emergency, which is named by the hash of its request. */
-import { EMERGENCY_LIFETIME_MS_MAX, REVIEWS_MAX } from '../bounds.ts';
+import { EMERGENCY_LIFETIME_MS_MAX, REVIEWS_MAX, RUNNING_EMERGENCIES_MAX } from '../bounds.ts';
 import { idShape, integerShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
 import type { ValueOf } from '../shape.ts';
 import { at } from './entry.ts';
 import type { EntryOf } from './entry.ts';
-import { heightOrNull, heightShape, idOrNull, linkOrNull, SMALL, timeShape } from './field.ts';
+import { countShape, heightOrNull, heightShape, idOrNull, linkOrNull, SMALL, timeShape } from './field.ts';
 import type { Id } from './field.ts';
 import { itsPatient, kind } from './kind.ts';
+import { RULES } from './rule-versions.ts';
 
 /** HL7 v3 PurposeOfUse: emergency treatment, break the glass, disaster. What befell whom is in the sealed text. */
 export const EMERGENCY_REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
@@ -25,7 +26,15 @@ const requestFields = {
 };
 const reviewFields = { verdict: oneOf(EMERGENCY_VERDICTS), text: linkOrNull };
 
+/** How many of a patient's records were taken into account for the summary that the deposit `sharing` opens. */
+const coverageFields = { sharing: idShape, byPeople: countShape, byDevices: countShape };
+
 export const EMERGENCY_KINDS = {
+  'emergency.confirm': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.currentSummary,
+    body: { patient: idShape, ...coverageFields },
+  }),
   'emergency.request': kind({
     by: ['doctor'],
     priority: true,
@@ -77,8 +86,23 @@ export const EMERGENCY_STATE = {
   }),
   /** The newest emergency of a doctor for a patient. */
   emergencyFor: at<[patient: Id, doctor: Id]>('emergency-for', 2).holdsId(),
+  /** What can delay the renewal of a patient's deposit, see `holdsDeposit`. */
+  runningEmergencies: at<[patient: Id]>('running-emergencies', 1).holds(RUNNING_EMERGENCIES_MAX * 40, {
+    /** Those that were waiting or open when this was written. */
+    ids: listShape(idShape, 0, RUNNING_EMERGENCIES_MAX),
+    /** Block time of the first request under the present deposit. */
+    firstRequestMs: orNull(timeShape),
+  }),
+  /** The newest `emergency.confirm`; an erasure removes it. */
+  summaryCoverage: at<[patient: Id]>('summary-coverage', 1).holds(128, {
+    ...coverageFields,
+    height: heightShape,
+  }),
 };
 export type Emergency = EntryOf<typeof EMERGENCY_STATE.emergency>;
 export type EmergencyReview = ValueOf<typeof reviewShape>;
 export const readEmergency = EMERGENCY_STATE.emergency.read;
 export const readEmergencyFor = EMERGENCY_STATE.emergencyFor.read;
+export type SummaryCoverage = EntryOf<typeof EMERGENCY_STATE.summaryCoverage>;
+export const readSummaryCoverage = EMERGENCY_STATE.summaryCoverage.read;
+export const readRunningEmergencies = EMERGENCY_STATE.runningEmergencies.read;

@@ -34,6 +34,8 @@ export const RULES = {
   runningGrants: 4,
   /** `access.report` is taken for a suspended patient, and as a late report from whoever once held her keys. */
   lateReports: 4,
+  /** Only readers deposit for emergencies, doctors renew a deposit, and `emergency.confirm` says what the summary covers. */
+  currentSummary: 4,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);

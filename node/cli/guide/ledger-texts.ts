@@ -193,7 +193,7 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalCode, Text>> = {
     'Ask the patient, or a guardian or doctor in charge, for access.',
   ],
   'emergency-open': [
-    'An emergency of this doctor for this patient is waiting or running.',
+    'An emergency for this patient is waiting or running. It keeps its doctor from asking again, and the deposit from being renewed.',
     'Use it, or end it first.',
   ],
   'emergency-unknown': ['No emergency has this id.', 'Check the id.'],

@@ -1,22 +1,39 @@
+/** Making and renewing the deposit that opens a patient's emergency compartment (SCHEME 7). */
 import { emergencySecret } from '#crypto';
-import type { EmergencyShareBody } from '#consensus/ledger';
+import {
+  holdsDeposit,
+  readEmergency,
+  readPerson,
+  readRunningEmergencies,
+  reshareThreshold,
+  RUNNING_EMERGENCIES_MAX,
+  stateKeys,
+} from '#consensus/ledger';
+import type { EmergencyShareBody, EmergencySharing } from '#consensus/ledger';
 import { ClientError } from '../wire/client-error.ts';
 import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
+import { Consortium } from '../institutions/consortium.ts';
 import { storeDeposit } from '../institutions/deposit.ts';
+import { readNewest } from '../proven/newest.ts';
 import { EMERGENCY_COMPARTMENT } from './emergency-opening.ts';
+import type { DepositState } from './summary-status.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Records } from '../records/records.ts';
+import type { Uploader } from '../records/upload.ts';
 
-/** The compartment of emergencies as it is written into now; it starts with the first deposit. */
-export async function prepareEmergency(
-  keyrings: Keyrings,
-  patient: Uint8Array,
-  options: CallOptions,
-): Promise<void> {
-  const mine = await keyrings.loadToSeal(patient, options);
-  keyrings.ensureSeeds(patient, [EMERGENCY_COMPARTMENT.category]);
-  if (!mine.isPublished) await keyrings.publish(patient, { renewed: false }, options);
+/** The parts of a client that the emergency compartment is kept with. */
+export interface EmergencyParts {
+  readonly connection: Connection;
+  readonly keyrings: Keyrings;
+  readonly records: Pick<Records, 'search' | 'openAll'>;
+  /** Writes under the keys that are loaded, and sets off no further steps. */
+  readonly uploader: Pick<Uploader, 'upload'>;
+}
+
+export interface DepositInit {
+  readonly patient: Uint8Array;
+  readonly threshold?: number;
 }
 
 /**
@@ -24,16 +41,47 @@ export async function prepareEmergency(
  * @throws ClientError `no-access` for who holds no seed of it
  */
 export async function dealEmergency(
-  connection: Connection,
-  keyrings: Keyrings,
-  init: { readonly patient: Uint8Array; readonly threshold?: number },
+  { connection, keyrings }: EmergencyParts,
+  init: DepositInit,
   options: CallOptions,
 ): Promise<EmergencyShareBody> {
-  const { patient } = init;
   const { category, period } = EMERGENCY_COMPARTMENT;
-  const [compartment] = keyrings.compartments(patient, [category], [period]);
+  const [compartment] = keyrings.compartments(init.patient, [category], [period]);
   if (!compartment) throw new ClientError('no-access', { what: 'no seed' });
   return await storeDeposit(connection, { ...init, secret: emergencySecret(compartment) }, options);
+}
+
+/** The threshold that the patient chose, among the present members. */
+export async function keptThreshold(
+  connection: Connection,
+  sharing: EmergencySharing,
+  options: CallOptions,
+): Promise<number> {
+  const members = await new Consortium(connection).members(options);
+  return reshareThreshold(connection.genesis, sharing, members.length);
+}
+
+/** Whether this reader may renew the deposit now: no emergency holds it, and the rules let a doctor do it. */
+export async function mayRenew(
+  connection: Connection,
+  { sharing, hasRenewals }: DepositState,
+  options: CallOptions,
+): Promise<boolean> {
+  const { state, keys, genesis } = connection;
+  const { patient } = sharing;
+  const first = await state.read([stateKeys.person(keys.id), stateKeys.runningEmergencies(patient)], options);
+  if (!hasRenewals && readPerson(first.get, keys.id)?.role !== 'patient') return false;
+  const running = readRunningEmergencies(first.get, patient);
+  const newest = { ...options, limit: RUNNING_EMERGENCIES_MAX };
+  const ids =
+    running?.ids ??
+    (await readNewest(connection, [{ list: 'emergencies-of', owner: patient }], newest)).entries;
+  if (ids.length === 0) return true;
+  const { get, header } = await state.read(ids.map(stateKeys.emergency), options);
+  const deposit = { id: sharing.id, firstRequestMs: running?.firstRequestMs ?? null };
+  return !ids
+    .flatMap((id) => readEmergency(get, id) ?? [])
+    .some((one) => holdsDeposit(one, deposit, header?.time ?? genesis.timeMs));
 }
 
 /**
@@ -42,8 +90,7 @@ export async function dealEmergency(
  * @returns how many records moved
  */
 export async function moveToNewest(
-  keyrings: Keyrings,
-  records: Records,
+  { keyrings, records, uploader }: EmergencyParts,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<number> {
@@ -52,12 +99,10 @@ export async function moveToNewest(
   if (newest === undefined || newest.name.generation === 0) return 0;
   const selection = { patient, categories: [category], months: [period], keywords: '*' };
   const { hits } = await records.search(selection, options);
-  const opened = await records.openAll(
-    hits.filter(
-      ({ amendedBy, compartment }) => amendedBy === null && compartment.generation !== newest.name.generation,
-    ),
-    options,
+  const left = hits.filter(
+    ({ amendedBy, compartment }) => amendedBy === null && compartment.generation < newest.name.generation,
   );
+  const opened = left.length === 0 ? [] : await records.openAll(left, options);
   if (opened.length === 0) return 0;
   const moved = opened.map((record) => ({
     resource: record.resource,
@@ -67,6 +112,6 @@ export async function moveToNewest(
     keywords: record.keywords.map(({ keyword }) => keyword),
     amends: { recordId: record.hit.recordId, header: record.hit.header },
   }));
-  await records.upload({ patient, records: moved }, options);
+  await uploader.upload({ patient, records: moved }, options);
   return moved.length;
 }

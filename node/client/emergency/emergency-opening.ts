@@ -16,12 +16,18 @@ import type { FalseRelease, ReleaseInit, Releases } from '../sharing/release-gat
 import { askPresentHolders, readHolders } from '../sharing/share-gathering.ts';
 import { search } from '../search/search.ts';
 import type { Hit } from '../search/search.ts';
+import { readSummaryStatus } from './summary-status.ts';
+import type { SummaryStatus } from './summary-status.ts';
 
 /** Every patient has one emergency compartment; its generation is a label that no release tells. */
 export const EMERGENCY_COMPARTMENT = { category: 'emergency', period: 'all' } as const;
 
 export interface EmergencyOpening {
+  /** Of each record the newest version that the deposit opens. */
   readonly records: readonly OpenedRecord[];
+  /** True when the summary is `current` and no keyword narrowed the search. Otherwise an allergy may be missing. */
+  readonly complete: boolean;
+  readonly summary: SummaryStatus;
   /** Receipt files, see `verifyEmergencyReceipt`: of the index first, then of every 64 records. */
   readonly receipts: readonly Uint8Array[];
   readonly liars: readonly FalseRelease[];
@@ -43,7 +49,14 @@ export async function openEmergency(
   options: CallOptions,
 ): Promise<EmergencyOpening> {
   const scene: Scene = { emergency, ground: await groundOf(connection, emergency, options) };
-  const index = await release(connection, scene, [], options);
+  // The status is read before the search, which then finds at least what was confirmed.
+  const [index, summary] = await Promise.all([
+    release(connection, scene, [], options),
+    readSummaryStatus(connection, emergency.patient, options).catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+      return 'unknown' as const;
+    }),
+  ]);
   const { compartment } = combineReleases(connection.backend, index.releases.honest.map(releaseOf), {
     ...EMERGENCY_COMPARTMENT,
     generation: 0,
@@ -51,7 +64,9 @@ export async function openEmergency(
   const { patient } = emergency;
   // By questions: nobody may wait here for the log of a life, and what is found is opened at once in any case.
   const init = { patient, compartments: [compartment], keywords, matching: 'questions' } as const;
-  const { hits } = await search(connection, init, options);
+  const found = await search(connection, init, options);
+  const ids = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
+  const hits = found.hits.filter(({ amendedBy }) => amendedBy === null || !ids.has(toHex(amendedBy)));
   const batches: Opened[] = [{ ...index, records: [] }];
   for (let i = 0; i < hits.length; i += ACCESS_ITEMS_MAX) {
     const batch = hits.slice(i, i + ACCESS_ITEMS_MAX);
@@ -64,6 +79,8 @@ export async function openEmergency(
   }
   return {
     records: batches.flatMap(({ records }) => records),
+    complete: summary === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
+    summary,
     receipts: batches.map(({ receipt }) => receipt),
     liars: distinct(batches.flatMap(({ releases }) => releases.lies)),
     refusals: batches.at(-1)?.releases.refusals ?? [],

@@ -12,13 +12,14 @@ import type { Connection } from '../wire/connection.ts';
 import { readList } from '../proven/counted-list.ts';
 import type { Newest } from '../proven/newest.ts';
 import type { CallOptions } from '../wire/deadline.ts';
-import { dealEmergency, moveToNewest, prepareEmergency } from './emergency-deposit.ts';
+import { keptThreshold } from './emergency-deposit.ts';
 import { emergencyNotices } from './emergency-notices.ts';
 import type { EmergencyNotice, NoticesOptions } from './emergency-notices.ts';
 import { openEmergency } from './emergency-opening.ts';
 import type { EmergencyOpening } from './emergency-opening.ts';
-import type { Keyrings } from '../keyring/keyring.ts';
-import type { Records } from '../records/records.ts';
+import type { EmergencyUpkeep } from './emergency-upkeep.ts';
+import { readSummaryStatus } from './summary-status.ts';
+import type { SummaryStatus } from './summary-status.ts';
 import { openReason, storeReason } from './emergency-reason.ts';
 import type { EmergencyReasonText } from './emergency-reason.ts';
 import { purposeCommitment } from '../account/sealed-note.ts';
@@ -27,58 +28,59 @@ import type { Submitted } from '../wire/submission.ts';
 /** Emergency access on the ledger: opting in and out, asking, vouching, ending, reviewing (SCHEME 7). */
 export class Emergencies {
   readonly #connection: Connection;
-  readonly #keyrings: Keyrings;
-  readonly #records: Records;
+  readonly #upkeep: EmergencyUpkeep;
   /** Reasons that were opened, by emergency: each is read once. */
   readonly #reasons = new Map<string, EmergencyReasonText>();
 
-  constructor(connection: Connection, keyrings: Keyrings, records: Records) {
+  constructor(connection: Connection, upkeep: EmergencyUpkeep) {
     this.#connection = connection;
-    this.#keyrings = keyrings;
-    this.#records = records;
+    this.#upkeep = upkeep;
   }
 
   /**
    * Opts in, by the patient or a guardian: deals the emergency compartment among the institutions, of which `threshold`
    * together (default: the least that the consortium allows) can open it from then on, and deposits the parts. Takes the
-   * place of an earlier deposit.
+   * place of an earlier deposit. From then on every reader's client keeps a summary of her key information there.
    */
   async optIn(
     init: { readonly patient: Uint8Array; readonly threshold?: number },
     options: CallOptions = {},
   ): Promise<Submitted> {
-    return (await this.#deposit(init, options)).deposit;
+    return (await this.#upkeep.deposit(init, false, options)).deposit;
   }
 
   /**
    * After an emergency: a new generation that the doctor of the last one can not open, the emergency records written
-   * anew into it, and a new deposit. What he has seen he has seen.
+   * anew into it, and a new deposit. What he has seen he has seen. The next reader who writes does this anyway.
+   * The threshold stays unless another is given.
    */
   async renew(
     init: { readonly patient: Uint8Array; readonly threshold?: number },
     options: CallOptions = {},
   ): Promise<{ moved: number; deposit: Submitted }> {
-    await this.#keyrings.load(init.patient, options);
-    await this.#keyrings.startGeneration(init.patient, [], options);
-    return await this.#deposit(init, options);
+    const before = await this.deposit(init.patient, options);
+    const kept = before && { threshold: await keptThreshold(this.#connection, before, options) };
+    return await this.#upkeep.deposit({ ...kept, ...init }, true, options);
   }
 
-  async #deposit(
-    init: { readonly patient: Uint8Array; readonly threshold?: number },
-    options: CallOptions,
-  ): Promise<{ moved: number; deposit: Submitted }> {
-    const { patient } = init;
-    await prepareEmergency(this.#keyrings, patient, options);
-    const moved = await moveToNewest(this.#keyrings, this.#records, patient, options);
-    const body = await dealEmergency(this.#connection, this.#keyrings, init, options);
-    const deposit = await this.#connection.submission.submit('emergency.share', body, options);
-    return { moved, deposit };
+  /**
+   * By a reader: renews the deposit and the summary where they are behind the record. Uploads do this by themselves, so
+   * call it after `summary: 'later'`, or to catch up with what other programs wrote. It never turns emergency access on.
+   * @throws ClientError, RecordsError
+   */
+  async refresh(patient: Uint8Array, options: CallOptions = {}): Promise<void> {
+    await this.#upkeep.refresh(patient, options);
+  }
+
+  /** Whether a doctor in an emergency would now find a summary of the whole record. */
+  async summaryStatus(patient: Uint8Array, options: CallOptions = {}): Promise<SummaryStatus> {
+    return await readSummaryStatus(this.#connection, patient, options);
   }
 
   /**
    * By the doctor, while it is open: gathers the institutions' parts, finds the records of the emergency compartment
    * and opens those that match (default: all). Every round of releases yields a receipt; who releases something false
-   * is named.
+   * is named. Tell the doctor when the result is not `complete`.
    * @throws ClientError `not-enough-conversions` with the reasons in `codes`; `no-access` before the countersignature.
    */
   async open(

@@ -1,5 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import {
+  emergencyPhase,
   inChargeKeys,
   inChargeOf,
   readerKeys,
@@ -8,6 +9,7 @@ import {
   readAudit,
   readAuditCount,
   readCovers,
+  readEmergency,
   readFormerKeys,
   readGrant,
   readGuardianships,
@@ -48,7 +50,7 @@ interface Generation {
 
 /**
  * Whether somebody holds keys of the newest generation who has no right to what is written from now on: his assignment,
- * cover, guardianship or grant is over, by whoever's hand or by time, his device was revoked, he is suspended,
+ * cover, guardianship, grant or emergency is over, by whoever's hand or by time, his device was revoked, he is suspended,
  * his institution has left, or his keys were changed because others may have the old ones. All of it is proven state, so
  * everybody in charge comes to the same answer.
  */
@@ -66,6 +68,7 @@ export async function hasEndedAccess(
   const generation = await newestGeneration(connection, patient, first.get, options);
   if (generation === undefined) return true;
   if (isOverByTime(first.get, patient, nowMs, generation)) return true;
+  if (await hasEndedEmergency(connection, generation, nowMs, options)) return true;
   const inCharge = inChargeOf(first.get, patient, nowMs);
   const since = await changesSince(connection, patient, generation, nowMs, options);
   const hasLeft = since.holders.some(
@@ -112,6 +115,23 @@ function isOverByTime(get: Get, patient: Uint8Array, nowMs: number, { sinceMs }:
   return [...readCovers(get, patient), ...running].some(
     ({ untilMs }) => sinceMs < untilMs && untilMs <= nowMs,
   );
+}
+
+/** The doctor of an emergency keeps the index and body keys of the generation that he opened. */
+async function hasEndedEmergency(
+  { state }: Connection,
+  { lines }: Generation,
+  nowMs: number,
+  options: CallOptions,
+): Promise<boolean> {
+  const ids = lines.flatMap(({ kind, request }) =>
+    kind === 'emergency.countersign' && request ? [request] : [],
+  );
+  if (ids.length === 0) return false;
+  const { get } = await state.read(ids.map(stateKeys.emergency), options);
+  return ids
+    .flatMap((id) => readEmergency(get, id) ?? [])
+    .some((one) => emergencyPhase(one, nowMs) === 'over');
 }
 
 /** Whether one of these was suspended, lost his institution or has had other keys since. */

@@ -5,6 +5,8 @@ import type { Connection } from '../wire/connection.ts';
 import type { CallOptions } from '../wire/deadline.ts';
 import type { Submitted } from '../wire/submission.ts';
 
+type ErasureStep = (patient: Uint8Array, options: CallOptions) => Promise<void>;
+
 /**
  * Records that a patient wants gone: the ledger keeps a tombstone, nodes delete what it names. A guardian, and a recovered
  * account that was not given its keys back, must `request` an erasure seven days ahead; otherwise the ledger refuses it
@@ -12,9 +14,11 @@ import type { Submitted } from '../wire/submission.ts';
  */
 export class Erasure {
   readonly #connection: Connection;
+  readonly #afterErasure: ErasureStep;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, afterErasure: ErasureStep) {
     this.#connection = connection;
+    this.#afterErasure = afterErasure;
   }
 
   /**
@@ -51,6 +55,7 @@ export class Erasure {
     const { erased, submission } = this.#connection;
     const submitted = await submission.submit('record.erase', { patient, records }, options);
     for (const id of records) erased.add(toHex(id));
+    await this.#afterErasure(patient, options);
     return submitted;
   }
 

@@ -22,8 +22,7 @@ import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import { isWrittenSince, withGap } from '../search/search-gaps.ts';
 import { placesIn, seedsOf } from '../search/search-places.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
-import { AnsweredUploader } from './unanswered.ts';
-import type { UploadedRecord, UploadInit, UploadRecord } from './upload.ts';
+import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './upload.ts';
 import { watchedSchema } from '../wire/api-records.ts';
 import { laneKeysOf, writersIn } from '../search/record-log.ts';
 
@@ -39,19 +38,21 @@ export interface Selection {
 export class Records {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
-  readonly #uploader: AnsweredUploader;
+  readonly #uploader: Pick<Uploader, 'upload'>;
   readonly #reports: AccessReports;
 
-  constructor(connection: Connection, keyrings: Keyrings) {
+  constructor(connection: Connection, keyrings: Keyrings, uploader: Pick<Uploader, 'upload'>) {
     this.#connection = connection;
     this.#keyrings = keyrings;
-    this.#uploader = new AnsweredUploader(connection, keyrings);
+    this.#uploader = uploader;
     this.#reports = new AccessReports(connection);
   }
 
   /**
    * Seals, stores and anchors. A patient's first record of a new category starts its first generation, which is
    * sealed to her custodians before anything is written into it.
+   *
+   * Where emergency access is on, it also updates the emergency summary; see `CallOptions.summary`.
    *
    * What got no answer and is sent again by this client, byte for byte, is there once.
    */

@@ -31,6 +31,11 @@ export interface CallOptions {
   /** Number of audit lines that are sent side by side. The default of 4 suits a browser. */
   readonly together?: number;
   /**
+   * Whether an upload or an erasure updates the patient's emergency summary before it returns. `later` is for a long run of
+   * calls that ends with `Emergencies.refresh`; until then the summary's status is `behind`. Default: `now`.
+   */
+  readonly summary?: 'now' | 'later';
+  /**
    * What a work over many patients has read of the state: it is read once, and counts as it was then. Begin with `new Map()`.
    * For looking alone: who writes reads anew.
    */

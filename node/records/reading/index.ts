@@ -16,6 +16,7 @@ export type { ComingAppointment } from './coming.ts';
 export { absencePhrase, HOLDING_CODES, HOLDING_SECTIONS, holdingsOf } from './holding.ts';
 export type { Holding, HoldingSection } from './holding.ts';
 export { holdingPhrases } from './holding-lines.ts';
+export { HOLDING_CATEGORIES, HOLDING_KEYWORDS } from './holding-search.ts';
 export { headPhrase, timePhrase, valuePhrase } from './line.ts';
 export { lineText } from './line-text.ts';
 export { parseWritten } from './number.ts';

@@ -278,7 +278,10 @@ describe('an emergency', () => {
     expect(textsOf(seen)).toEqual(textsOf([...CARD, 'pacemaker'].map(note)));
     expect(seen.map(({ hit }) => hit.recordId)).not.toContainEqual(records[0]!.hit.recordId);
     const { hits } = await alice.records.search({ ...everything(patient), keywords: 'card' });
-    expect(new Set(hits.map(({ compartment }) => compartment.generation))).toEqual(new Set([0, 1]));
+    const current = hits.filter(({ amendedBy }) => amendedBy === null);
+    const newest = Math.max(...hits.map(({ compartment }) => compartment.generation));
+    expect(current.map(({ compartment }) => compartment.generation)).toEqual([newest, newest, newest]);
+    expect(hits.some(({ compartment }) => compartment.generation === 0)).toBe(true);
   });
 
   it('still opens after the doctor and who vouched have changed their keys', async () => {

@@ -106,7 +106,6 @@ const NO_FORMS: CallName[] = [
   'record.printed',
   'record.pending-lines',
   'patient.pause-upload',
-  'patient.renew-summary',
   'contact.mark-read',
   'draft.drop',
   'draft.drop-all',

@@ -163,7 +163,9 @@ describe("an auditor's calls", () => {
     expect(hers.found).toBeLessThan(all.total);
     const { lines, isWithoutRecords } = await page({ concerning: maria });
     expect(isWithoutRecords).toBe(true);
-    expect(lines).toEqual(hers.lines.filter(({ kind }) => kind !== 'record.anchor'));
+    expect(lines).toEqual(
+      hers.lines.filter(({ kind }) => kind !== 'record.anchor' && kind !== 'emergency.confirm'),
+    );
     expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(hers.found - lines.length);
     expect((await page({ concerning: 'QUÍST dora' })).found).toBe(3);
     expect((await page({ concerning: 'Dr. Dora Quist' })).found).toBe(3);

@@ -70,7 +70,6 @@ it('after the patient has taken a share back, her doctor’s entries still reach
     expiresAtMs: network.timeMs + 86_400_000,
   });
   await patientCalls['patient.revoke'](her, { grant: toHex(grant) });
-  await patientCalls['patient.renew-summary'](her);
   expect((await maria.emergencies.deposit(patient))?.height).toBeGreaterThan(deposit!.height);
   await alice.care.renewKeys(patient);
   const doctor = contextOf(alice, 'doctor');

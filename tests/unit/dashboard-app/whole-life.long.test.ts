@@ -5,6 +5,7 @@ import type { OpenedRecord, PhrClient } from '#node/client';
 import {
   bannerLines,
   ENGLISH,
+  HOLDING_KEYWORDS,
   holdingsOf,
   keyEntryOf,
   keyEntryResource,
@@ -13,13 +14,13 @@ import {
   phraseText,
   recordContextOf,
 } from '#node/records';
+import type { Resource } from '#node/records';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
 import { keep } from '../../../dashboard/app/worker/record/keep-summary.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
 import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { entryCalls } from '../../../dashboard/app/worker/entry/calls.ts';
-import { HOLDING_KEYWORDS } from '../../../dashboard/app/worker/record/holding.ts';
 import type { BannerView, HoldingView } from '../../../dashboard/app/worker/record/holding.ts';
 import { summaryIn } from '../../../dashboard/app/worker/record/summary.ts';
 import { admit, openClinic } from '../client/clinic.ts';
@@ -110,7 +111,8 @@ describe('an emergency summary', () => {
   });
 
   it('is written anew when the doctor looks at what somebody wrote with another program', async () => {
-    await write(clinic.maria, allergy('Latex', { recordedDate: '2026-12-01' }));
+    const records = [prepared(allergy('Latex', { recordedDate: '2026-12-01' }))];
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records }, { summary: 'later' });
     expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
     await recordCalls['record.holds'](contextOf(clinic.alice, 'doctor'), {
       patient: toHex(clinic.maria.keys.id),
@@ -121,19 +123,19 @@ describe('an emergency summary', () => {
   it('is written once when two pages find that there is none', async () => {
     const client = await admit(clinic.network, 'sara', 'patient');
     const patient = client.keys.id;
-    await client.records.upload({ patient, records: [prepared(allergy('Latex'))] });
     await client.emergencies.optIn({ patient });
+    await client.records.upload({ patient, records: [prepared(allergy('Latex'))] }, { summary: 'later' });
     const self = { client, patient, options: contextOf(client) as never };
     await Promise.all([keep(self), keep(self)]);
     const { hits } = await client.records.search({ patient, categories: ['emergency'], keywords: '*' });
     expect(hits).toHaveLength(1);
   });
 
-  it('can be read by who has to help although keys were renewed since it was laid down', async () => {
+  it('gets what a doctor enters after a new generation, and warns while an open emergency prevents that', async () => {
     const { alice, bob, network } = clinic;
     const patient = clinic.maria.keys.id;
     const vouching = network.client(network.administrators[1]![0], { node: 1 });
-    const found = async () => {
+    const begin = async () => {
       const request = {
         patient,
         reason: 'ETREAT',
@@ -142,21 +144,32 @@ describe('an emergency summary', () => {
       } as const;
       const { emergency } = await bob.emergencies.request(request);
       await vouching.emergencies.countersign(emergency);
-      const opened = await doctorCalls['doctor.open-emergency'](contextOf(bob), { id: toHex(emergency) });
-      await bob.emergencies.end(emergency);
-      return `${linesIn(opened.summary!.sections)['allergies']!.join()}${opened.isBehind ? '?' : '.'}`;
+      return emergency;
     };
-    await clinic.maria.care.startGeneration(patient);
+    const found = async (emergency: Uint8Array) => {
+      const opened = await doctorCalls['doctor.open-emergency'](contextOf(bob), { id: toHex(emergency) });
+      return { allergies: linesIn(opened.summary!.sections)['allergies']!.join(), gap: opened.gap };
+    };
+    const doctor = contextOf(alice, 'doctor');
+    const isMissed = () => entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) });
+    const first = await begin();
+    await alice.care.startGeneration(patient);
     await write(alice, allergy('Strawberry', { recordedDate: '2026-12-02' }));
-    // Her doctor can not lay the new keys down, and leaves what is there.
-    await keep({ client: alice, patient, options: contextOf(alice) as never });
-    // Whoever reads or writes is told so.
-    expect(await found()).toMatch(/Latex.*\?$/);
-    expect(
-      await entryCalls['entry.misses-summary'](contextOf(alice, 'doctor'), { patient: toHex(patient) }),
-    ).toBe(true);
-    await keep({ client: clinic.maria, patient, options: maria as never });
-    expect(await found()).toMatch(/Strawberry.*\.$/);
+    expect(await found(first)).toEqual({
+      allergies: expect.not.stringContaining('Strawberry'),
+      gap: 'behind',
+    });
+    expect(await isMissed()).toBe(true);
+    await bob.emergencies.end(first);
+    const entry = keyEntryOf(allergy('Sesame') as Resource)!;
+    await entryCalls['entry.save'](doctor, { patient: toHex(patient), record: '', entry });
+    expect(await isMissed()).toBe(false);
+    const second = await begin();
+    expect(await found(second)).toEqual({
+      allergies: expect.stringMatching(/^(?=.*Strawberry)(?=.*Sesame)/),
+      gap: null,
+    });
+    await bob.emergencies.end(second);
   });
 
   it('has no date for what has none, and shows what stands in none of its sections', () => {

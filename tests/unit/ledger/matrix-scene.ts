@@ -187,6 +187,7 @@ export function bodyOf(
     'identity.publish': () => ({ publicKey: id32('no element'), signature: new Uint8Array(64) }),
     'dashboard.declare': () => ({ release: id32('release') }),
     'emergency.share': () => chain.deposit(patient, 2),
+    'emergency.confirm': () => ({ patient: id, sharing: id32('deposit'), byPeople: 0, byDevices: 0 }),
     'emergency.unshare': () => ({ patient: id }),
     'emergency.request': () => chain.emergency(patient),
     'emergency.countersign': () => ({ emergency: emergencies[patient].waiting }),

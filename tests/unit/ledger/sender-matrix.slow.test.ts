@@ -97,6 +97,7 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'identity.publish': () => ({ publicKey: id32('no element'), signature: new Uint8Array(64) }),
     'dashboard.declare': () => ({ release: id32('release') }),
     'emergency.share': () => chain.deposit('nobody at all'),
+    'emergency.confirm': () => ({ patient: nobody, sharing: id32('none'), byPeople: 0, byDevices: 0 }),
     'emergency.unshare': () => ({ patient: nobody }),
     'emergency.request': () => chain.emergency('nobody at all'),
     'emergency.countersign': () => ({ emergency: id32('none') }),

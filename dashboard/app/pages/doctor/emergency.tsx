@@ -179,14 +179,14 @@ function Line(props: { line: EmergencyLine; isMine: boolean; onEnded: (height?: 
 
 /** What saves a life first, the proof of how it was opened last. */
 function Opened({ opened }: { opened: EmergencyOpened }) {
-  const { summary, records, threshold } = opened;
+  const { summary, gap, records, threshold } = opened;
   return (
     <div class="stack">
-      {opened.isBehind ? (
-        <Notice tone="halt" title={t('doctor.emergency.behind')}>
-          <p>{t('doctor.emergency.behind.text')}</p>
+      {gap === null ? null : (
+        <Notice tone={gap === 'behind' ? 'halt' : 'wait'} title={t(`doctor.emergency.${gap}`)}>
+          <p>{t(`doctor.emergency.${gap}.text`)}</p>
         </Notice>
-      ) : null}
+      )}
       {summary === null ? null : <SummarySheet summary={summary} />}
       {records.map(({ id, read, json }) => (
         <Panel key={id}>

@@ -2,7 +2,6 @@ import '../record/record.css';
 import { Button, Empty, Link, Agreed, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { waiting } from '../../state/waiting.ts';
-import { call } from '../../worker/call.ts';
 import type { GrantLine } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../words/dates.ts';
 import { categoryNames, purposeName } from '../../words/clinical/names.ts';
@@ -20,11 +19,7 @@ import { EmergencyNotice } from './home.tsx';
 export function Page() {
   const state = useCall('patient.grants', undefined);
   const unread = useUnread();
-  const { asked, ask, height, changed, ...answer } = useQuestion<GrantLine>(() => {
-    state.reload();
-    // Taking back does not wait for it; what fails is made up for on her home.
-    void call('patient.renew-summary', undefined).catch(() => undefined);
-  });
+  const { asked, ask, height, changed, ...answer } = useQuestion<GrantLine>(state.reload);
   const actions = (
     <Link to="/patient/sharing/new" kind="primary">
       {t('patient.sharing.new')}

@@ -8,7 +8,6 @@ import type { EmergencyLines } from '../emergencies.ts';
 import { optionsOf } from '../call-options.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
-import { isSummaryBehind } from '../record/summary-reach.ts';
 import { groundOf, resourceIn, viewOf } from '../record/read.ts';
 import type { ReadView } from '../record/read.ts';
 import { shownText } from '../record/shown.ts';
@@ -134,8 +133,8 @@ async function reviewersFor({ signedIn, signal }: WorkerContext, patient: Uint8A
 /** What was laid down for an emergency: the summary, if there is one, and whatever else lies there. */
 export interface EmergencyOpened extends Openings {
   summary: SummaryView | null;
-  /** What was entered since could not get into it. */
-  isBehind: boolean;
+  /** What may be missing: entries of any kind, or only what devices wrote. Null when nothing is. */
+  gap: 'behind' | 'devices' | null;
   /** `read`: null for what is no FHIR resource. */
   records: { id: string; read: ReadView | null; json: string }[];
   threshold: number;
@@ -149,9 +148,7 @@ export async function openEmergency(context: WorkerContext, input: { id: string 
   const deposit = found && (await client.emergencies.deposit(found.patient, options));
   const opened = await client.emergencies.open(idOf(input.id), options);
   const { height } = await client.head(options);
-  const newest = opened.records.filter(({ hit }) => hit.amendedBy === null);
-  // A newer version can be out of reach: the one before says from when it is, and nothing would say that there is none.
-  const current = newest.length > 0 ? newest : opened.records;
+  const { records: current, complete } = opened;
   const summaries = current
     .flatMap((record) => {
       const view = summaryIn(record);
@@ -161,7 +158,7 @@ export async function openEmergency(context: WorkerContext, input: { id: string 
   const ground = groundOf(current, undefined);
   return {
     summary: summaries[0]?.view ?? null,
-    isBehind: found !== undefined && (await isSummaryBehind({ client, patient: found.patient, options })),
+    gap: complete ? null : opened.summary === 'devices' ? 'devices' : 'behind',
     records: current
       .filter((record) => record !== summaries[0]?.record)
       .map((record) => {

@@ -11,8 +11,6 @@ import type { Written } from '../record/writing.ts';
 import { openedOf, recordById } from '../record/chart.ts';
 import { saveForm } from '../record/form.ts';
 import { holdsFor } from '../record/holding.ts';
-import { keepSummary } from '../record/keep-summary.ts';
-import { isSummaryBehind } from '../record/summary-reach.ts';
 import { isDoctor, ownerFor } from '../record/whose.ts';
 import type { RecordPlace } from '../record/whose.ts';
 
@@ -65,7 +63,6 @@ export async function saveEntry(context: WorkerContext, input: SaveEntry): Promi
     return [prepared(self, { bytes, resource, month: by.now.slice(0, 7) })];
   };
   const [written] = await saveForm(client, { patient: self.patient, input: input.entry }, make, options);
-  keepSummary(self);
   return writtenOf(self, written);
 }
 
@@ -99,12 +96,11 @@ export async function replace(
       ...before,
       hit: { ...before.hit, amendedBy: written.recordId },
     });
-  keepSummary(self);
   return writtenOf(self, written);
 }
 
-/** Whether what somebody else than the patient enters now stays out of her emergency summary. */
-export const missesSummary = async (
-  context: WorkerContext,
-  { patient }: { patient: string },
-): Promise<boolean> => patient !== '' && (await isSummaryBehind(await ownerFor(context, patient)));
+/** Whether what was just saved has not reached the patient's emergency summary. */
+export async function missesSummary(context: WorkerContext, input: { patient: string }): Promise<boolean> {
+  const { client, patient, options } = await ownerFor(context, input.patient);
+  return (await client.emergencies.summaryStatus(patient, options)) === 'behind';
+}

@@ -16,7 +16,6 @@ import {
   endEmergency,
   optIn,
   optOut,
-  renewSummary,
   reviewEmergency,
   summary,
 } from './care.ts';
@@ -71,7 +70,6 @@ export const patientCalls = {
   'patient.emergency-summary': summary,
   'patient.emergency': emergency,
   'patient.emergency-in': optIn,
-  'patient.renew-summary': renewSummary,
   'patient.emergency-out': optOut,
   'patient.emergency-review': reviewEmergency,
   'patient.emergency-end': endEmergency,

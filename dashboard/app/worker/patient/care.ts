@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { writeOwnerOnce } from '#node/client';
+import { SUMMARY_KEYWORD, writeOwnerOnce } from '#node/client';
 import { verdictOf } from '#consensus/ledger';
 import type { EmergencyVerdict } from '#consensus/ledger';
 import { reasonOf } from '../emergencies.ts';
@@ -9,9 +9,8 @@ import type { WorkerContext } from '../context.ts';
 import { timeAt } from '../block-times.ts';
 import { summaryIn } from '../record/summary.ts';
 import type { SummaryView } from '../record/summary.ts';
-import { summaryOnRecord, writeEmergencySummary } from './emergency-summary.ts';
-import { keep, keepSummary } from '../record/keep-summary.ts';
-import { isSummaryBehind } from '../record/summary-reach.ts';
+import { hitsOf, openAll } from '../record/chart.ts';
+import { keepSummary } from '../record/keep-summary.ts';
 import { selfOf } from '../self.ts';
 
 /** A doctor in charge, proposed or former. */
@@ -29,7 +28,7 @@ export interface DoctorLine {
 export interface EmergencyView {
   /** Null when the patient never opted in. */
   deposit: { threshold: number; height: number; timeMs: number; isTakenBack: boolean } | null;
-  /** What is entered now does not get into the summary. */
+  /** The summary may lack something that was entered. */
   isBehind: boolean;
   institutions: number;
   threshold: number;
@@ -98,15 +97,25 @@ export async function endDoctor(
 
 /** What a stranger would read; null when none was written. It may take all that was ever written to find it. */
 export async function summary(context: WorkerContext): Promise<SummaryView | null> {
-  const written = await summaryOnRecord(selfOf(context));
-  return (written && summaryIn(written)) ?? null;
+  const self = selfOf(context);
+  const { hits } = await hitsOf(self, {
+    categories: ['emergency'],
+    months: ['all'],
+    keywords: [SUMMARY_KEYWORD],
+  });
+  const records = await openAll(
+    self,
+    hits.filter(({ amendedBy }) => amendedBy === null),
+  );
+  // Two people may each have written a first one.
+  const views = records.flatMap((record) => summaryIn(record) ?? []);
+  return views.toSorted((a, b) => (b.asOfMs ?? 0) - (a.asOfMs ?? 0))[0] ?? null;
 }
 
 export async function emergency(context: WorkerContext): Promise<EmergencyView> {
-  const self = selfOf(context);
-  const { client, patient, options } = self;
-  const [isBehind, deposit, ids] = await Promise.all([
-    isSummaryBehind(self),
+  const { client, patient, options } = selfOf(context);
+  const [status, deposit, ids] = await Promise.all([
+    client.emergencies.summaryStatus(patient, options),
     client.emergencies.deposit(patient, options),
     client.emergencies.of(patient, options),
   ]);
@@ -131,7 +140,7 @@ export async function emergency(context: WorkerContext): Promise<EmergencyView> 
             timeMs: deposit.timeMs,
             isTakenBack: deposit.endedHeight !== null,
           },
-    isBehind,
+    isBehind: status === 'behind',
     institutions: institutionsOf(client).length,
     threshold: Math.max(2, client.genesis.parameters.grantThresholdMin),
     accesses: found
@@ -155,15 +164,11 @@ export async function emergency(context: WorkerContext): Promise<EmergencyView> 
  * open it together, fewer open nothing.
  */
 export async function optIn(context: WorkerContext): Promise<{ height: number }> {
-  const self = selfOf(context);
-  const { client, patient, options } = self;
-  await writeEmergencySummary(self);
+  const { client, patient, options } = selfOf(context);
+  await writeOwnerOnce(client, patient, options);
   const { height } = await client.emergencies.optIn({ patient }, options);
   return { height };
 }
-
-/** After a share has ended her keys are renewed, and only she can lay the new ones down for an emergency. */
-export const renewSummary = (context: WorkerContext): Promise<void> => keep(selfOf(context));
 
 export async function optOut(context: WorkerContext): Promise<{ height: number }> {
   const { client, patient, options } = selfOf(context);

@@ -102,7 +102,7 @@ export async function undoImport(
   let height = Math.max(0, ...restored.map((record) => record.height));
   while (left.length > 0 && !context.signal.aborted) {
     const going = left.slice(0, ERASED_MAX);
-    ({ height } = await self.client.erasure.erase(self.patient, going.map(fromHex)));
+    ({ height } = await self.client.erasure.erase(self.patient, going.map(fromHex), { summary: 'later' }));
     for (const id of going) openedOf(self).delete(id);
     left = left.slice(ERASED_MAX);
     context.progress({ what: 'erased', done: all.length - left.length, total: all.length });

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import type { OpenedRecord } from '#node/client';
 import { ClientError, isOwner } from '#node/client';
-import { bannerOf, CATEGORIES, HOLDING_CODES, holdingPhrases, holdingsOf } from '#node/records';
+import { bannerOf, HOLDING_CATEGORIES, HOLDING_KEYWORDS, holdingPhrases, holdingsOf } from '#node/records';
 import type { Banner, HoldingSection, Phrase, RecordContext, Resource } from '#node/records';
 import type { Self } from '../self.ts';
 import { openedOf, recordsOf } from './chart.ts';
@@ -34,35 +34,9 @@ export interface HoldsView {
   proof: ProofView | null;
 }
 
-const typesOf = (types: string): string[] => types.split(' ').map((type) => `type:${type}`);
-
-/**
- * What to open for it: by type, and by codes and words where a type would be half of the record. What is found too much
- * does no harm: `holdingsOf` decides.
- */
-export const HOLDING_KEYWORDS: readonly string[] = [
-  ...typesOf('Patient AllergyIntolerance Condition MedicationStatement MedicationRequest Medication List'),
-  ...typesOf(
-    'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory Flag DetectedIssue ServiceRequest Consent',
-  ),
-  ...HOLDING_CODES.map((code) => `${code.includes('-') ? 'loinc' : 'snomed'}:${code}`),
-  ...'resuscitation resuscitate reanimation réanimation réanimer lata dnr dnacpr directive directives patientenverfügung'.split(
-    ' ',
-  ),
-  // A newer code status takes a directive back. `status` alone would be every answer on smoking.
-  ...'code cpr reanimatie reanimationsstatus'.split(' '),
-  ...'group groupage abo blutgruppe bloedgroep sanguin sanguineo sanguíneo'.split(' '),
-  ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
-    ' ',
-  ),
-  ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
-];
-/** Copies of what is shared lie in `administrative`. */
-const PLACES = CATEGORIES.filter((category) => !['administrative', 'emergency'].includes(category));
-
 /** Everything of a whole life that may hold today, opened. */
 export async function holdingRecords(self: Self) {
-  return await recordsOf(self, { categories: PLACES, anyOf: HOLDING_KEYWORDS, isByPeople: true });
+  return await recordsOf(self, { categories: HOLDING_CATEGORIES, anyOf: HOLDING_KEYWORDS, isByPeople: true });
 }
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */

@@ -1,25 +1,18 @@
-import { readSharing, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/client';
+import { RecordsError } from '#node/records';
 import type { Self } from '../self.ts';
-import { renewEmergencySummary } from '../patient/emergency-summary.ts';
 
-/**
- * Writes the emergency summary anew when something in it changed, whoever wrote that and with whatever program. It runs
- * behind what the person asked for; what fails now is made up for by the next one who looks at the record.
- */
+/** Brings the emergency summary up to date in the background, for what a program wrote that does not do so itself. */
 export function keepSummary({ client, patient }: Self): void {
   const options = { signal: new AbortController().signal, onProgress: () => undefined };
   void keep({ client, patient, options });
 }
 
-export async function keep(self: Self): Promise<void> {
-  const { client, patient, options } = self;
+/** If this fails, the summary is marked as behind, and the next person who writes or looks tries again. */
+export async function keep({ client, patient, options }: Self): Promise<void> {
   try {
-    const { get } = await client.read([stateKeys.sharing(patient)], options);
-    const sharing = readSharing(get, patient);
-    if (sharing === undefined || sharing.endedHeight !== null) return;
-    await renewEmergencySummary(self);
+    await client.emergencies.refresh(patient, options);
   } catch (error) {
-    if (!(error instanceof ClientError)) throw error;
+    if (!(error instanceof ClientError || error instanceof RecordsError)) throw error;
   }
 }

@@ -122,7 +122,7 @@ export async function uploadOnce(
 ): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
   const { client, patient, options } = self;
   const init = { patient, records, isRestoring };
-  return await client.records.uploadOnce(init, { signal: options.signal });
+  return await client.records.uploadOnce(init, { signal: options.signal, summary: 'later' });
 }
 
 export function writtenOf({ client }: Self, written: UploadedRecord | undefined): Written {

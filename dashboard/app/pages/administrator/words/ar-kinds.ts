@@ -41,6 +41,7 @@ export const kindWords: Translation<typeof en> = {
   'administrator.kind.erasure.cancel': 'إلغاء طلب محو',
   'administrator.kind.guardianship.end': 'انتهاء الوصاية',
   'administrator.kind.emergency.share': 'الاشتراك في الوصول الطارئ',
+  'administrator.kind.emergency.confirm': 'تأكيد أن ملخص الطوارئ محدَّث',
   'administrator.kind.emergency.unshare': 'الانسحاب من الوصول الطارئ',
   'administrator.kind.emergency.request': 'طلب وصول طارئ',
   'administrator.kind.emergency.countersign': 'الشهادة لحالة طارئة وإتاحة الملخص',

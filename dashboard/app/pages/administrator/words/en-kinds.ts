@@ -39,6 +39,7 @@ export const kindWords = {
   'administrator.kind.erasure.cancel': 'Erasure cancelled',
   'administrator.kind.guardianship.end': 'Guardianship ended',
   'administrator.kind.emergency.share': 'Opted into emergency access',
+  'administrator.kind.emergency.confirm': 'Emergency summary confirmed as current',
   'administrator.kind.emergency.unshare': 'Opted out of emergency access',
   'administrator.kind.emergency.request': 'Emergency access asked for',
   'administrator.kind.emergency.countersign': 'Emergency summary opened to a doctor',

@@ -194,7 +194,10 @@ export const words = {
   'doctor.emergency.two': 'An administrator of your institution vouches within an hour.',
   'doctor.emergency.behind': 'This summary may be out of date',
   'doctor.emergency.behind.text':
-    'It has not been able to follow the record since the patient last signed in. Allergies and medicines entered after the date below are missing: ask the patient’s doctor.',
+    'An allergy, medicine or condition entered after the date below may be missing. Ask the patient’s doctor.',
+  'doctor.emergency.devices': 'Recent data from devices is not included',
+  'doctor.emergency.devices.text':
+    'The summary takes account of everything that people have entered. Devices have sent more data since it was last checked.',
   'doctor.emergency.three': 'The patient is told at once. The access ends by itself.',
   'doctor.emergency.four': 'Somebody who had no part in it reviews it.',
   'doctor.emergency.form': 'Ask for access',

@@ -37,9 +37,9 @@ export const words = {
   'entry.note': 'Remark',
   'entry.save': 'Save',
   'entry.done': 'It is in the record',
-  'entry.missed': 'It is not in the emergency summary yet',
+  'entry.missed': 'This may not be in the emergency summary yet',
   'entry.missed.text':
-    'It gets there when the patient signs in next. If it matters in an emergency, ask them to do so soon.',
+    'A doctor who opens the summary is warned that it may be out of date. If an emergency access is open now, tell that doctor directly.',
   'entry.back': 'Back to the record',
   'entry.strike': 'Strike out',
   'entry.strike.title': 'Strike out this entry?',

@@ -79,7 +79,7 @@ export const words: Translation<typeof en> = {
   'patient.act.assignment.end': '{name}: إنهاء الرعاية لدى {subject}',
   'patient.act.device.enrol': '{name}: تسجيل جهاز',
   'patient.act.device.revoke': '{name}: إلغاء جهاز',
-  'patient.act.emergency.share': '{name}: إعداد الوصول الطارئ',
+  'patient.act.emergency.share': '{name}: إعداد الوصول الطارئ أو تجديده',
   'patient.act.emergency.unshare': '{name}: استرجاع الوصول الطارئ',
   'patient.act.emergency.request': '{name}: طلبٌ لوصول طارئ',
   'patient.act.emergency.countersign': '{name}: شهادة أتاحت لـ{subject} قراءة ملخص الطوارئ منذ ذلك الوقت',

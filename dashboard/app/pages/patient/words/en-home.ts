@@ -58,7 +58,7 @@ export const words = {
   'patient.act.assignment.end': '{name} ended the care by {subject}',
   'patient.act.device.enrol': '{name} enrolled a device',
   'patient.act.device.revoke': '{name} revoked a device',
-  'patient.act.emergency.share': '{name} prepared emergency access',
+  'patient.act.emergency.share': '{name} set up or renewed emergency access',
   'patient.act.emergency.unshare': '{name} took emergency access back',
   'patient.act.emergency.request': '{name} asked for emergency access',
   'patient.act.emergency.countersign':

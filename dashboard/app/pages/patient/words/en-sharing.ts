@@ -103,9 +103,9 @@ export const sharingWords = {
   'patient.emergency.lead':
     'When you can not be asked: a doctor can open your emergency summary, with a second person who vouches. Only if you want that.',
   'patient.emergency.state': 'Your choice',
-  'patient.emergency.behind': 'New entries do not get into your emergency summary',
+  'patient.emergency.behind': 'Your emergency summary may be out of date',
   'patient.emergency.behind.text':
-    'Your keys were renewed, as they are whenever a share or a doctor’s care ends. Press “Prepare it anew”; while an emergency access waits or is open, that is possible only after its end.',
+    'It is updated when you or your doctor next open your record. If an emergency access is waiting or open, the update may have to wait until it ends.',
   'patient.emergency.on':
     'Emergency access is prepared since {date}: {threshold} of {total} institutions together can open the emergency summary, none alone.',
   'patient.emergency.off':

@@ -5,7 +5,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nobleBackend, toHex, utf8 } from '#crypto';
 import { verifyEmergencyReceipt } from '#node/client';
 import type { PhrClient } from '#node/client';
+import { importBundle } from '#node/records';
 import { actOnEmergency } from '../../../node/cli/emergency.ts';
+import { emptyReport, runImport } from '../../../node/cli/import-run.ts';
+import { allergy, prepared } from '../dashboard-app/in-the-worker.ts';
 import { openClinic } from '../client/clinic.ts';
 import type { Clinic } from '../client/clinic.ts';
 import { phr } from './run-phr.ts';
@@ -68,7 +71,10 @@ describe('phr emergency', () => {
     expect(existsSync(out)).toBe(false);
     expect((await step(vouching, 'countersign', { emergency })).out).toContain(emergency);
     const opened = await step(bob, 'open', { emergency, out, json: true });
-    expect([opened.json, opened.err]).toEqual([{ records: 1, receipts: 2, out }, '']);
+    expect([opened.json, opened.err]).toEqual([
+      { records: 1, receipts: 2, complete: true, summary: 'current', out },
+      '',
+    ]);
     const files = readdirSync(out).toSorted();
     expect(files.filter((name) => name.startsWith('receipt-'))).toEqual(['receipt-1.json', 'receipt-2.json']);
     for (const name of files) expect(statSync(join(out, name)).mode & 0o077).toBe(0);
@@ -88,6 +94,36 @@ describe('phr emergency', () => {
     const { moved } = (await step(maria, 'renew', { json: true })).json;
     expect(moved).toBe(1);
     expect(await failing(step(bob, 'open', { emergency, out: join(folder, 'late') }))).toBeInstanceOf(Error);
+  });
+
+  it('warns that the summary is out of date, until a doctor’s import brings it up to date', async () => {
+    const { maria, alice, bob } = clinic;
+    const patient = maria.keys.id;
+    await alice.records.upload({ patient, records: [prepared(allergy('Latex'))] }, { summary: 'later' });
+    const question = { patient: toHex(patient), reason: 'ETREAT', text: 'found unconscious', json: true };
+    const { emergency } = (await step(bob, 'ask', question)).json as { emergency: string };
+    await step(vouching, 'countersign', { emergency });
+    const stale = await step(bob, 'open', { emergency, out: join(folder, 'stale'), json: true });
+    expect(stale.json).toMatchObject({ complete: false, summary: 'behind' });
+    expect(stale.err).toContain('may be out of date');
+    const bundle = {
+      resourceType: 'Bundle',
+      type: 'collection',
+      entry: [{ resource: allergy('Penicillin') }],
+    };
+    const items = importBundle([utf8(JSON.stringify(bundle))]);
+    const run = {
+      client: alice,
+      patient,
+      patientId: toHex(patient),
+      items,
+      signal: new AbortController().signal,
+    };
+    await runImport({ ...run, checkpointFile: join(folder, 'checkpoint') }, emptyReport());
+    const out = join(folder, 'current');
+    expect((await step(bob, 'open', { emergency, out })).err).toBe('');
+    const texts = readdirSync(out).map((name) => readFileSync(join(out, name), 'utf8'));
+    expect(texts.filter((text) => text.includes('Latex') && text.includes('Penicillin'))).toHaveLength(1);
   });
 
   it('says which word is wrong before it asks a node', async () => {

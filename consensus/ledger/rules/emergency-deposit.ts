@@ -1,0 +1,135 @@
+/** The deposit for emergencies: turning it on and off, renewing it, and confirming the summary that it opens. */
+import { equalBytes } from '#crypto';
+import { RUNNING_EMERGENCIES_MAX } from '../bounds.ts';
+import { emergencyPhase, holdsDeposit, isDepositOutdated } from '../emergency-phase.ts';
+import { epochAt } from '../membership.ts';
+import { reshareThreshold } from '../resharing.ts';
+import {
+  readCount,
+  readEmergency,
+  readItem,
+  readKitSerial,
+  readRunningEmergencies,
+  readSharing,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
+import type { Emergency, EmergencyShareBody, EmergencySharing } from '../schema/index.ts';
+import { makeDeposit, putDeposit } from './deposit.ts';
+import { refuse, require, requirePatient, requirePatientOrGuardian, requireReader } from './rule.ts';
+import type { Rule, Run } from './rule.ts';
+
+/**
+ * A box for every institution (SCHEME 7); a new deposit takes the place of the one before. Only the patient and her
+ * guardians turn emergency access on or choose its threshold. What a doctor sends is always a renewal.
+ */
+const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
+  const { renewsFor, ...deposit } = body;
+  const { patient } = body;
+  const isDoctor = run.sender.role === 'doctor';
+  if (run.rules < RULES.currentSummary) {
+    require(!isDoctor, 'role-not-allowed', { role: 'doctor', kind: 'emergency.share' });
+    require(renewsFor === undefined, 'rules-not-in-force', { since: RULES.currentSummary });
+    requirePatient(run, patient);
+    requirePatientOrGuardian(run, patient);
+    makeDeposit(run, 'emergency', deposit);
+    return { patient, audit: {} };
+  }
+  requirePatient(run, patient);
+  requireReader(run, patient);
+  const waiting = isDoctor || renewsFor !== undefined ? requireRenewal(run, body) : [];
+  makeDeposit(run, 'emergency', deposit);
+  // A request that no longer delays the renewal can still be countersigned, and then opens the new deposit.
+  const { id: sharing } = sharingOf(run, patient);
+  for (const one of waiting) STATE.emergency.write(run.state, one.id, { ...one, sharing });
+  STATE.runningEmergencies.write(run.state, patient, {
+    ids: waiting.map(({ id }) => id),
+    firstRequestMs: null,
+  });
+  return { patient, audit: {} };
+};
+
+/** A renewal changes nothing that the patient chose and cuts off no emergency. Gives the requests that wait. @throws Refused */
+function requireRenewal(run: Run, { patient, threshold, renewsFor }: EmergencyShareBody): Emergency[] {
+  const { state, context } = run;
+  const sharing = sharingOf(run, patient);
+  const kept = reshareThreshold(context.genesis, sharing, epochAt(state.get, context.height).members.length);
+  require(threshold === kept, 'threshold-wrong', { least: kept, most: kept });
+  const current = readKitSerial(state.get, patient);
+  if (renewsFor !== undefined)
+    require(renewsFor === current, 'kit-serial-wrong', { current, given: renewsFor });
+  const running = runningUnder(run, patient, sharing.id);
+  const firstRequestMs = readRunningEmergencies(state.get, patient)?.firstRequestMs ?? null;
+  const isHeld = running.some((one) => holdsDeposit(one, { id: sharing.id, firstRequestMs }, context.timeMs));
+  require(!isHeld, 'emergency-open');
+  return running;
+}
+
+/** Opting out: nodes delete their parts, and no emergency opens anything. */
+const unshareForEmergency: Rule<'emergency.unshare'> = (run, { body }) => {
+  requirePatientOrGuardian(run, body.patient);
+  const sharing = sharingOf(run, body.patient);
+  putDeposit(run, 'emergency', { ...sharing, endedHeight: run.context.height });
+  return { patient: body.patient, audit: {} };
+};
+
+/**
+ * A reader's statement of how many records the summary takes into account. Lanes only grow, so a doctor in an emergency
+ * who finds that many on the ledger knows that nothing was written since.
+ */
+const confirmSummary: Rule<'emergency.confirm'> = (run, { body: { patient, ...coverage } }) => {
+  const { state, context } = run;
+  requirePatient(run, patient);
+  requireReader(run, patient);
+  const sharing = sharingOf(run, patient);
+  require(equalBytes(sharing.id, coverage.sharing) && !isDepositOutdated(state.get, sharing), 'sharing-off');
+  STATE.summaryCoverage.write(state, patient, { ...coverage, height: context.height });
+  return { patient: null, audit: null };
+};
+
+/** Keeps track of an emergency that was just requested or countersigned. Requests never displace one that is open. */
+export function noteRunning(run: Run, emergency: Emergency): void {
+  if (run.rules < RULES.currentSummary) return;
+  const { state } = run;
+  const { patient } = emergency;
+  const others = runningUnder(run, patient, emergency.sharing).filter(
+    ({ id }) => !equalBytes(id, emergency.id),
+  );
+  const kept = [emergency, ...others]
+    .toSorted((a, b) => (b.expiresAtMs ?? 0) - (a.expiresAtMs ?? 0))
+    .slice(0, RUNNING_EMERGENCIES_MAX);
+  STATE.runningEmergencies.write(state, patient, {
+    ids: kept.map(({ id }) => id),
+    firstRequestMs: readRunningEmergencies(state.get, patient)?.firstRequestMs ?? emergency.timeMs,
+  });
+}
+
+/** The emergencies that wait or are open under a deposit. */
+function runningUnder(run: Run, patient: Uint8Array, sharing: Uint8Array): Emergency[] {
+  const { get } = run.state;
+  const ids = readRunningEmergencies(get, patient)?.ids ?? newestRequests(run, patient);
+  return ids
+    .flatMap((id) => readEmergency(get, id) ?? [])
+    .filter((one) => equalBytes(one.sharing, sharing))
+    .filter((one) => ['waiting', 'open'].includes(emergencyPhase(one, run.context.timeMs)));
+}
+
+/** Earlier versions of the rules kept no track of running emergencies. */
+function newestRequests({ state }: Run, patient: Uint8Array): Uint8Array[] {
+  const count = readCount(state.get, 'emergencies-of', patient);
+  const positions = Array.from({ length: Math.min(count, RUNNING_EMERGENCIES_MAX) }, (_, i) => count - 1 - i);
+  return positions.flatMap((position) => readItem(state.get, 'emergencies-of', patient, position) ?? []);
+}
+
+/** The deposit that the patient has made and not taken back. @throws Refused */
+export function sharingOf({ state }: Run, patient: Uint8Array): EmergencySharing {
+  const sharing = readSharing(state.get, patient);
+  if (sharing === undefined || sharing.endedHeight !== null) refuse('sharing-off');
+  return sharing;
+}
+
+export const EMERGENCY_DEPOSIT_RULES = {
+  'emergency.share': shareForEmergency,
+  'emergency.unshare': unshareForEmergency,
+  'emergency.confirm': confirmSummary,
+};
