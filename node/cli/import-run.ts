@@ -187,32 +187,7 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
   const authorId = Buffer.from(run.client.keys.id).toString('hex');
   let safeBytes = 0;
   const flush = async (): Promise<void> => {
-    if (batch.length > 0) {
-      const { client, patient, signal, patienceMs } = run;
-      let sent = 0;
-      const options = {
-        signal,
-        summary: 'later' as const,
-        ...(patienceMs === undefined ? {} : { patienceMs }),
-        onProgress: (step: Progress) => {
-          if (step.what === 'anchored') sent = step.done;
-          run.onProgress?.(report, { safeBytes, step });
-        },
-      };
-      const once = client.records.uploadOnce(
-        { patient, records: batch, isRestoring: run.isAgain === true },
-        options,
-      );
-      const { uploaded, anchored } = await once.catch((error: unknown) => {
-        // What of this batch is on the ledger; the next run finds it there.
-        report.uploaded += sent;
-        throw error;
-      });
-      report.anchoredBefore += anchored;
-      report.uploaded += uploaded.length;
-      run.onStored?.(uploaded.map(({ recordId }) => recordId));
-      for (const { height } of uploaded) report.height = Math.max(report.height ?? 0, height);
-    }
+    if (batch.length > 0) await uploadBatch(run, report, batch, safeBytes);
     const withdrawn = await withdraw(run.client, run.patient, withdrawing, { signal: run.signal });
     run.onWithdrawn?.(withdrawn);
     report.withdrawn += withdrawn.length;
@@ -254,6 +229,35 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
   await flush();
   rmSync(run.checkpointFile, { force: true });
   await refreshSummary(run);
+}
+
+async function uploadBatch(
+  run: ImportRun,
+  report: ImportReport,
+  records: UploadRecord[],
+  safeBytes: number,
+): Promise<void> {
+  const { client, patient, signal, patienceMs } = run;
+  let sent = 0;
+  const options = {
+    signal,
+    summary: 'later' as const,
+    ...(patienceMs === undefined ? {} : { patienceMs }),
+    onProgress: (step: Progress) => {
+      if (step.what === 'anchored') sent = step.done;
+      run.onProgress?.(report, { safeBytes, step });
+    },
+  };
+  const once = client.records.uploadOnce({ patient, records, isRestoring: run.isAgain === true }, options);
+  const { uploaded, anchored } = await once.catch((error: unknown) => {
+    // This much of the batch is on the ledger; the next run finds it there.
+    report.uploaded += sent;
+    throw error;
+  });
+  report.anchoredBefore += anchored;
+  report.uploaded += uploaded.length;
+  run.onStored?.(uploaded.map(({ recordId }) => recordId));
+  for (const { height } of uploaded) report.height = Math.max(report.height ?? 0, height);
 }
 
 /** The import stands even if this fails: the summary is then marked as behind, and the next write tries again. */

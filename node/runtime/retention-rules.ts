@@ -78,16 +78,8 @@ export function retentionsOf(transaction: Transaction, hash: Uint8Array, state: 
       const held = readHeld((key) => state.get(key), transaction.body.owner);
       return held === undefined ? [] : obsoleteOf(held, state);
     }
-    case 'grant.revoke': {
-      const { grant: owner } = transaction.body;
-      const grant = readGrant((key) => state.get(key), owner);
-      if (grant === undefined) return [];
-      const owners = readGrantIds((key) => state.get(key), owner).flatMap((id) => [
-        id,
-        ...dealsOf(id, state),
-      ]);
-      return owners.map((one) => ({ kind: 'release', owner: one, person: grant.patient }));
-    }
+    case 'grant.revoke':
+      return revocationOf(transaction.body.grant, state);
     case 'emergency.share':
     case 'recovery.share': {
       const { patient: person, nonce, shares, sealed } = transaction.body;
@@ -110,6 +102,15 @@ export function retentionsOf(transaction: Transaction, hash: Uint8Array, state: 
       return [{ kind: 'keep', owner: hash, person, cids }];
     }
   }
+}
+
+/** Releases the shares of a grant, of its extensions, and of their re-sharings. */
+function revocationOf(grantId: Uint8Array, state: LedgerState): Retention[] {
+  const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
+  const grant = readGrant(get, grantId);
+  if (grant === undefined) return [];
+  const owners = readGrantIds(get, grantId).flatMap((id) => [id, ...dealsOf(id, state)]);
+  return owners.map((owner) => ({ kind: 'release', owner, person: grant.patient }));
 }
 
 function newestOf(

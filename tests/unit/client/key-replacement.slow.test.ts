@@ -3,7 +3,7 @@ import { derivePersonKeys, rootFromRecoveryCode, toHex, utf8 } from '#crypto';
 import type { PersonKeys } from '#crypto';
 import { EMERGENCY_REASONS, RECOVERY_WINDOW_MS, RULES_KNOWN, signKeyChange } from '#consensus/ledger';
 import { keysUnderId, newRecoveryCode, openVault, reviewAccess, sealVault } from '#node/client';
-import type { PhrClient, Profile, Progress } from '#node/client';
+import type { Profile, Progress } from '#node/client';
 import { PatientRegistration } from '#node/fhir';
 import { RecoveredAccounts } from '../../../node/services/recovered-accounts.ts';
 import { AccountNode, byCode, countReadable, passkey } from './account-node.ts';

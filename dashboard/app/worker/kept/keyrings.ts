@@ -49,6 +49,12 @@ export function keptKeyrings(person: Root): KeptKeyrings {
   };
 }
 
+/** Removes the keyrings that are sealed under these keys. */
+export async function dropKeyrings(person: Root): Promise<void> {
+  const keys = keysOf(person);
+  if (keys !== undefined) for (const slot of (await allOf(toHex(keys.owner))).keys()) await remove(slot);
+}
+
 const remove = (slot: string): Promise<unknown> =>
   ask('keyrings', 'readwrite', (keyrings) => keyrings.delete(slot)).catch(() => undefined);
 
