@@ -1,7 +1,17 @@
 import { equalBytes } from '#crypto';
 import { CUSTODIANS_MAX, DISMISSED_STANDING_MS } from '../bounds.ts';
 import type { Overlay } from '../overlay.ts';
-import { readAssignment, readCustodians, readDismissed, readPerson, RULES, STATE } from '../schema/index.ts';
+import {
+  readAssignment,
+  readCustodians,
+  readDismissed,
+  readKeyringEntries,
+  readPerson,
+  readRecoveredHeight,
+  readRestartHeight,
+  RULES,
+  STATE,
+} from '../schema/index.ts';
 import type { Assignment, AssignmentBody } from '../schema/index.ts';
 import {
   append,
@@ -104,18 +114,37 @@ const endAssignment: Rule<'assignment.end'> = (run, { body }) => {
   return outcome(body);
 };
 
-/** A reader whom no reader sent away keeps the right to object for a while, see `readDismissed`. */
-function noteDismissal(run: Run, { patient, doctor, status, changedHeight }: Assignment): void {
+/**
+ * A doctor with the keys whom no reader sent away keeps the right to object for a while, see `readDismissed`. An account
+ * that started anew may be in the hands of administrators, so nothing that it does takes this right away.
+ */
+function noteDismissal(run: Run, assignment: Assignment): void {
   const { state, sender, context } = run;
+  const { patient, doctor, status } = assignment;
   if (status !== 'active') return;
-  const isImposed = !equalBytes(sender.id, doctor) && !isReaderSince(run, patient, changedHeight);
+  const isImposed = !equalBytes(sender.id, doctor) && !isReaderSince(run, patient, 0);
   const known = readDismissed(state.get, patient, context.timeMs);
   const doctors = known.filter((one) => !equalBytes(one.doctor, doctor));
   if (isImposed) {
-    if (!isReader(run, patient, doctor) || doctors.length === CUSTODIANS_MAX) return;
+    if (!hadKeys(run, assignment)) return;
+    if (doctors.length === CUSTODIANS_MAX) {
+      // Such an account can make readers, and so could fill the list with doctors of its own.
+      require(readRestartHeight(state.get, patient) === 0, 'too-many-custodians', { max: CUSTODIANS_MAX });
+      return;
+    }
     doctors.push({ doctor, untilMs: context.timeMs + DISMISSED_STANDING_MS });
   } else if (doctors.length === known.length) return;
   STATE.dismissed.write(state, patient, { doctors });
+}
+
+/** Whether the doctor is a reader, or was one until the patient's account started anew. */
+function hadKeys(run: Run, { patient, doctor, changedHeight }: Assignment): boolean {
+  const { get } = run.state;
+  const from = Math.max(changedHeight, readRecoveredHeight(get, doctor) + 1);
+  return (
+    isReader(run, patient, doctor) ||
+    readKeyringEntries(get, patient, doctor).some(({ height }) => height >= from)
+  );
 }
 
 function assignmentIn({ state }: Run, body: AssignmentBody, statuses: Assignment['status'][]): Assignment {

@@ -14,6 +14,7 @@ import { requireNotErased } from './record.ts';
 import {
   allDistinct,
   includesId,
+  isReaderOf,
   isReaderSince,
   objectors,
   refuse,
@@ -102,10 +103,11 @@ export function cancelRequestsOf(run: Run, patient: Uint8Array, requester: Uint8
 }
 
 /** The patient erases whatever she is a reader of. A guardian can only undo what he has just written himself. */
-function mayEraseAtOnce(run: Run, { patient, writer, height, timeMs }: RecordEntry): boolean {
+function mayEraseAtOnce(run: Run, record: RecordEntry): boolean {
   const { sender, context } = run;
+  const { patient, writer, timeMs } = record;
   const isUndo = equalBytes(writer, sender.id) && context.timeMs < timeMs + OBJECTION_WINDOW_MS;
-  return (equalBytes(sender.id, patient) || isUndo) && isReaderSince(run, patient, height);
+  return (equalBytes(sender.id, patient) || isUndo) && isReaderOf(run, record);
 }
 
 /** The present holder of the sender's account must have requested it, a whole window ago. @throws Refused */

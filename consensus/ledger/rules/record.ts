@@ -17,7 +17,7 @@ import type { AnchorBody, RecordEntry } from '../schema/index.ts';
 import { settleProvisional } from './provisional.ts';
 import {
   includesId,
-  isReaderSince,
+  isReaderOf,
   refuse,
   require,
   requirePatient,
@@ -142,7 +142,7 @@ function amend(run: Run, patient: Uint8Array, previous: Uint8Array, by: Uint8Arr
   if (run.rules >= RULES.objections) {
     // A new version hides the old one, so it must come from somebody who can have read it.
     if (sender.role === 'device') require(equalBytes(old.writer, sender.id), 'not-permitted');
-    else require(isReaderSince(run, patient, old.height), 'not-a-reader');
+    else require(isReaderOf(run, old), 'not-a-reader');
   }
   STATE.record.write(state, previous, { ...old, amendedBy: by });
 }

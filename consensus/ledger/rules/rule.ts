@@ -16,7 +16,7 @@ import {
   readRecoveredHeight,
   readRestartHeight,
 } from '../schema/index.ts';
-import type { AuditLine, ListName, Person, TransactionKind } from '../schema/index.ts';
+import type { AuditLine, ListName, Person, RecordEntry, TransactionKind } from '../schema/index.ts';
 import type { DecodedTransaction, TransactionOf } from '../transaction.ts';
 
 /** Transactions whose stateless checks were done and passed on this node, with the key that their sender had. */
@@ -185,6 +185,12 @@ export function isReaderSince(run: Run, patient: Uint8Array, height: number): bo
   const { get } = run.state;
   const isUnbroken = readRecoveredHeight(get, patient) === 0 || readRestartHeight(get, patient) <= height;
   return isUnbroken && isReader(run, patient, run.sender.id);
+}
+
+/** True when the sender is a reader of a record. A device writes under keys that may be as old as its enrolment. */
+export function isReaderOf(run: Run, { patient, writer, height }: RecordEntry): boolean {
+  const author = readPerson(run.state.get, writer);
+  return isReaderSince(run, patient, author?.role === 'device' ? author.registeredHeight : height);
 }
 
 /** Who can object on a person's behalf in this block, see `objectorsOf`. */

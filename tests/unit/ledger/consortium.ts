@@ -22,6 +22,8 @@ import {
   readKitSerial,
   readNextSequence,
   readNonce,
+  readRunningGrant,
+  RECOVERY_WINDOW_MS,
   signAdmission,
   signDeviceConsent,
   signKeyChange,
@@ -372,6 +374,60 @@ export class Consortium {
       expiresAtMs: this.timeMs + 30 * DAY_MS,
       request: null,
     };
+  }
+
+  /** A grant that runs from the present generation on, in rounds of `parts` grants. */
+  runningGrant(patient: string, delegate: string, nonce: number, parts = 1): Bodies['grant.create'] {
+    const serial = readKitSerial(this.get, person(patient).id);
+    return {
+      ...this.grant(patient, delegate, nonce),
+      running: { condition: link('condition'), serial, parts },
+    };
+  }
+
+  /** The next extension of a running grant. */
+  extension(patient: string, delegate: string, grant: Uint8Array): Bodies['grant.extend'] {
+    const position = readRunningGrant(this.get, grant)?.extensions.length ?? 0;
+    const { expiresAtMs: _expiry, request: _request, ...sealed } = this.grant(patient, delegate);
+    return { ...sealed, grant, position, nonce: id32(`${toHex(grant)} ${position}`).slice(0, 16) };
+  }
+
+  /** The patient's keys, sealed to people by name. */
+  keyring(patient: string, ...recipients: string[]): Bodies['keyring.update'] {
+    const entries = recipients.map((name) => ({ recipient: person(name).id, box: link(`box of ${name}`) }));
+    return { patient: person(patient).id, entries };
+  }
+
+  /** The patient's keys as a gift to an account that has the keys named `keys`. */
+  gift(patient: string, recipient: string, keys = recipient): Bodies['keyring.give'] {
+    return {
+      patient: person(patient).id,
+      recipient: person(recipient).id,
+      recipientKey: person(keys).publicKeys.sign,
+      box: link(`gift to ${recipient}`),
+      kitSerial: readKitSerial(this.get, person(patient).id),
+    };
+  }
+
+  /** The keys named `former` vouch for those named `present`, as keys of the account `name`. */
+  recoveryProof(name: string, present: string, former = name): Bodies['recovery.prove'] {
+    const { secretKey } = person(former).sign;
+    return {
+      signature: signKeyChange(backend, this.chainId, person(name).id, person(present).publicKeys, secretKey),
+    };
+  }
+
+  /** Signs for the account `name` with the keys named `keys`, which it got later. */
+  signWith<K extends TransactionKind>(keys: string, name: string, kind: K, body: Bodies[K]): Uint8Array {
+    return this.sign(keys, kind, body, { sender: person(name).id, nonce: this.nonce(name) });
+  }
+
+  /** Both administrators of its home give an account the keys named `keys`, and nobody objects. */
+  recover(name: string, keys: string, home: InstitutionName = 'north'): void {
+    const account = { person: person(name).id };
+    this.must(`${home}-admin-1`, 'recovery.start', { ...account, ...this.keyChange(name, keys) });
+    this.timeMs += RECOVERY_WINDOW_MS;
+    this.must(`${home}-admin-2`, 'recovery.finish', account);
   }
 }
 

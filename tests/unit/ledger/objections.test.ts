@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import {
+  CUSTODIANS_MAX,
   DISMISSED_STANDING_MS,
   ERASURE_REQUEST_LIFETIME_MS,
   ERASURE_REQUESTS_MAX,
@@ -12,7 +13,17 @@ import {
   STATE,
 } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
-import { addStandardActors, Consortium, DAY_MS, genesisOf, link, person, recordId } from './consortium.ts';
+import { Overlay } from '../../../consensus/ledger/overlay.ts';
+import {
+  addStandardActors,
+  Consortium,
+  DAY_MS,
+  genesisOf,
+  id32,
+  link,
+  person,
+  recordId,
+} from './consortium.ts';
 
 const idOf = (name: string): Uint8Array => person(name).id;
 const patient = idOf('maria');
@@ -270,6 +281,74 @@ describe('an erasure', () => {
     expect(attempts()).toEqual(refused);
     expect(asRecovered(chain, 'erasure.request', r1)).toBe('ok');
     expect(asRecovered(after(OBJECTION_WINDOW_MS, chain), 'record.erase', r1)).toBe('ok');
+  });
+});
+
+describe('an account that started anew after a recovery', () => {
+  const sealTo = (chain: Consortium, ...names: string[]): string =>
+    asRecovered(chain, 'keyring.update', {
+      patient,
+      entries: names.map((name) => ({ recipient: idOf(name), box: link('anew') })),
+    });
+
+  /** Administrators hold Maria's account, and suspended Alice so that no reader was left. */
+  function restarted(): Consortium {
+    const chain = suspend(clinic(), 'alice');
+    expect([finish(startRecovery(chain)), sealTo(chain, 'maria')]).toEqual(['ok', 'ok']);
+    return chain;
+  }
+
+  function assign(chain: Consortium, doctor: string): void {
+    const body = { patient, doctor: idOf(doctor) };
+    chain.must('north-admin-1', 'assignment.create', body);
+    expect(asRecovered(chain, 'assignment.accept', body)).toBe('ok');
+  }
+
+  function expectAliceToObject(chain: Consortium): void {
+    expect(asRecovered(chain, 'erasure.request', r1)).toBe('ok');
+    expect(chain.send('alice', 'erasure.cancel', { patient })).toBe('ok');
+  }
+
+  test('leaves a doctor of the earlier keys her right to object when she is dismissed', () => {
+    expectAliceToObject(dismiss(restarted(), 'alice'));
+  });
+
+  test('cannot silence a dismissed doctor by assigning her again and sending her away', () => {
+    const chain = dismiss(clinic(), 'alice');
+    expect([finish(startRecovery(chain)), sealTo(chain, 'maria')]).toEqual(['ok', 'ok']);
+    assign(chain, 'alice');
+    expect(asRecovered(chain, 'assignment.end', { patient, doctor: idOf('alice') })).toBe('ok');
+    expectAliceToObject(chain);
+  });
+
+  test('cannot crowd a doctor out of the list of dismissed ones', () => {
+    const chain = restarted();
+    const untilMs = chain.timeMs + DAY_MS;
+    const doctors = Array.from({ length: CUSTODIANS_MAX }, (_, i) => ({ doctor: id32(`${i}`), untilMs }));
+    const filled = new Overlay(chain.get);
+    STATE.dismissed.write(filled, patient, { doctors });
+    chain.state = chain.state.with(filled.changes());
+    const ending = { patient, doctor: idOf('alice') };
+    expect(chain.send('north-admin-1', 'assignment.end', ending)).toBe('too-many-custodians');
+    expectAliceToObject(chain);
+    expect(after(DAY_MS, chain).send('north-admin-1', 'assignment.end', ending)).toBe('ok');
+  });
+
+  test('neither erases at once nor amends what an earlier device still writes under the earlier keys', () => {
+    const chain = restarted();
+    expect(asRecovered(chain, 'device.enrol', chain.device('maria', 'band'))).toBe('ok');
+    const attempts = (device: string): string[] => {
+      chain.must(device, 'record.anchor', chain.anchor(device, 'maria', { reading: [] }));
+      const previous = recordId('reading', device);
+      const body = chain.anchor('maria', 'maria', { correction: [] });
+      const records = body.records.map((record) => ({ ...record, previous }));
+      return [
+        asRecovered(chain.fork(), 'record.erase', { patient, records: [previous] }),
+        asRecovered(chain.fork(), 'record.anchor', { ...body, records }),
+      ];
+    };
+    expect(attempts('gateway')).toEqual(['erasure-not-requested', 'not-a-reader']);
+    expect(attempts('band')).toEqual(['ok', 'ok']);
   });
 });
 
