@@ -1,8 +1,17 @@
 import { grantIdOf } from '#crypto';
-import { readGuardianships } from '#consensus/ledger';
+import { readGuardianships, readSharing, RULES_KNOWN } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
-import { DAY_MS, id32, node, person, recordId, standardConsortium } from './consortium.ts';
-import type { Consortium } from './consortium.ts';
+import {
+  addStandardActors,
+  Consortium,
+  DAY_MS,
+  genesisOf,
+  id32,
+  node,
+  person,
+  recordId,
+  standardConsortium,
+} from './consortium.ts';
 
 /** One of each role, by name; maria is a patient of north, tom of east. */
 export const ACTORS = {
@@ -97,6 +106,31 @@ export function scene(chain = standardConsortium()): Scene {
   return { requests, emergencies, proposals: { maria: fifth, tom: sixth }, chain };
 }
 
+/**
+ * Adds what the kinds of version 4 need. Each patient's custodian is a reader, and her guardian and cover are none. She has
+ * a running grant that waits for its second part, an erasure request, and a recovery that a suspended doctor disputes.
+ */
+export function addVersion4(played: Scene): Scene {
+  const { chain } = played;
+  for (const patient of ['maria', 'tom'] as const) {
+    const { id } = person(patient);
+    const [home, doctor] = [HOMES[patient], `suspended doctor of ${patient}`];
+    chain.must(patient, 'keyring.update', chain.keyring(patient, patient, CUSTODIAN[patient]));
+    chain.must(patient, 'grant.create', chain.runningGrant(patient, 'bob', RUNNING_NONCE, 2));
+    chain.must(patient, 'erasure.request', { patient: id, records: null });
+    chain.admit(doctor, 'doctor', home);
+    chain.assign(patient, doctor, home);
+    chain.must(`${home}-admin-1`, 'person.suspend', { person: person(doctor).id, reason: null });
+    chain.must(doctor, 'recovery.veto', { person: id });
+  }
+  return played;
+}
+
+/** The scene under the newest version of the rules; `scene()` is under the first. */
+export const newestScene = (): Scene =>
+  addVersion4(scene(addStandardActors(new Consortium(genesisOf('test', RULES_KNOWN)))));
+
+const RUNNING_NONCE = 4;
 const CUSTODIAN = { maria: 'alice', tom: 'dan' } as const;
 const DEVICE = { maria: 'gateway', tom: 'watch' } as const;
 const RECORD = { maria: 'r1', tom: 't1' } as const;
@@ -137,18 +171,14 @@ export function bodyOf(
       patient: id,
       entries: [{ recipient: id, box: chain.grant(patient, 'bob').terms }],
     }),
-    'keyring.give': () => ({
-      patient: id,
-      recipient: id,
-      recipientKey: person(patient).publicKeys.sign,
-      box: chain.grant(patient, 'bob').terms,
-      kitSerial: 0,
-    }),
+    'keyring.give': () => chain.gift(patient, 'dora'),
     'recovery.prove': () => ({ signature: new Uint8Array(64) }),
     'record.anchor': () => chain.anchor(sender, patient, { 'a new record': ['new'] }),
     'grant.request': () => ({ patient: id, to: id, message: null }),
     'grant.refuse': () => ({ request: requests[patient], reason: null }),
     'grant.create': () => chain.grant(patient, 'rita', 7),
+    'grant.extend': () =>
+      chain.extension(patient, 'bob', grantIdOf(id, id, new Uint8Array(16).fill(RUNNING_NONCE))),
     'grant.revoke': () => ({ grant }),
     'access.request': () => ({
       grant,
@@ -187,7 +217,12 @@ export function bodyOf(
     'identity.publish': () => ({ publicKey: id32('no element'), signature: new Uint8Array(64) }),
     'dashboard.declare': () => ({ release: id32('release') }),
     'emergency.share': () => chain.deposit(patient, 2),
-    'emergency.confirm': () => ({ patient: id, sharing: id32('deposit'), byPeople: 0, byDevices: 0 }),
+    'emergency.confirm': () => ({
+      patient: id,
+      sharing: readSharing(chain.get, id)?.id ?? id32('deposit'),
+      byPeople: 0,
+      byDevices: 0,
+    }),
     'emergency.unshare': () => ({ patient: id }),
     'emergency.request': () => chain.emergency(patient),
     'emergency.countersign': () => ({ emergency: emergencies[patient].waiting }),

@@ -66,6 +66,16 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     versions: { 3: { from: 1, kinds: 26 } },
     refusals: 0,
   },
+  'rules-4.chain': {
+    root: '5ede892a5b723ed54bbc5454079cd92a6e647ca0dae460329c727017068de574',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 130, kinds: 60 } },
+    refusals: 81,
+  },
+  'rules-4-genesis.chain': {
+    root: '2ec541fa3e8b3b6c68c854d15827872e3f9f5fa38ee4ee2f01f7d1c6d5e120dd',
+    versions: { 4: { from: 1, kinds: 29 } },
+    refusals: 40,
+  },
 };
 
 const backend = await createNativeBackend();

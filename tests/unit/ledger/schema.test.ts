@@ -60,6 +60,7 @@ test('whatever a transaction links is kept by all and goes with its patient, hea
       "grant.request: 1 of maria",
       "grant.refuse: 1 of maria",
       "grant.create: 5 of maria",
+      "grant.extend: 5 of maria",
       "person.move: 1 of maria",
       "guardianship.create: 1 of maria",
       "emergency.share: 5 of maria",

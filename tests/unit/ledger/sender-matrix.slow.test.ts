@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { grantIdOf } from '#crypto';
-import { KINDS, TRANSACTION_KINDS } from '#consensus/ledger';
+import { KINDS, RULES, RULES_KNOWN, TRANSACTION_KINDS } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
-import { DAY_MS, id32, link, node, person, standardConsortium } from './consortium.ts';
-import type { Consortium, InstitutionName } from './consortium.ts';
+import { addStandardActors, Consortium, DAY_MS, genesisOf, id32, link, node, person } from './consortium.ts';
+import type { InstitutionName } from './consortium.ts';
 
 /**
  * Beside `role-matrix.test.ts` (own and other patients): every role in every state of its own, and everybody towards a
@@ -13,8 +13,8 @@ const ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as
 const STATES = ['pending', 'refused', 'suspended', 'active'] as const;
 const HOME: InstitutionName = 'south';
 
-function cast(): Consortium {
-  const chain = standardConsortium();
+function cast(rules: number): Consortium {
+  const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
   for (const role of ROLES) {
     for (const state of STATES) {
       const name = `${state} ${role}`;
@@ -71,6 +71,7 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'grant.request': () => ({ patient: nobody, to: doctor, message: null }),
     'grant.refuse': () => ({ request: id32('none'), reason: null }),
     'grant.create': () => chain.grant('nobody at all', 'bob', 7),
+    'grant.extend': () => chain.extension('nobody at all', 'bob', grant),
     'grant.revoke': () => ({ grant }),
     'access.request': () => ({
       grant,
@@ -121,8 +122,11 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
   return bodies[kind]();
 }
 
-test('who is not active sends nothing of any kind, whatever the role', () => {
-  const chain = cast();
+/** What a suspended person may still send, from version 4 on. */
+const OBJECTIONS = new Set<TransactionKind>(['recovery.veto', 'guardianship.end', 'erasure.cancel']);
+
+test.each([1, RULES_KNOWN])('under version %i, only active people act, whatever the role', (rules) => {
+  const chain = cast(rules);
   for (const kind of TRANSACTION_KINDS) {
     for (const role of ROLES) {
       const results = STATES.map((state) => {
@@ -131,17 +135,25 @@ test('who is not active sends nothing of any kind, whatever the role', () => {
       });
       const [pending, refused, suspended, active] = results;
       const inactive = kind === 'person.register' ? 'already-registered' : 'sender-not-active';
-      expect([kind, role, pending, refused, suspended]).toEqual([kind, role, inactive, inactive, inactive]);
+      const asSuspended = rules >= RULES.objections && OBJECTIONS.has(kind) ? active : inactive;
+      expect([kind, role, pending, refused, suspended]).toEqual([
+        kind,
+        role,
+        inactive,
+        inactive,
+        asSuspended,
+      ]);
       // An active one is stopped by nothing but role and rule.
+      const isAddedLater = kind === 'emergency.share' && role === 'doctor' && rules < RULES.currentSummary;
       if (kind === 'person.register') expect(active).toBe('already-registered');
-      else if (KINDS[kind].by.includes(role)) expect(active).not.toBe('role-not-allowed');
+      else if (KINDS[kind].by.includes(role) && !isAddedLater) expect(active).not.toBe('role-not-allowed');
       else expect([kind, role, active]).toEqual([kind, role, 'role-not-allowed']);
     }
   }
 });
 
-test('who may do what towards nobody: each kind has one answer, and changes nothing', () => {
-  const chain = cast();
+function answersTowardsNobody(rules: number): string[] {
+  const chain = cast(rules);
   const before = chain.state.root;
   const answers = TRANSACTION_KINDS.map((kind) => {
     const allowed = ROLES.filter((role) => KINDS[kind].by.includes(role));
@@ -152,6 +164,11 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     return `${kind.padEnd(22)}${[...new Set(codes)].join(' ')}`.trimEnd();
   });
   expect(chain.state.root).toEqual(before);
+  return answers;
+}
+
+test('who may do what towards nobody: each kind has one answer, and changes nothing', () => {
+  const answers = answersTowardsNobody(1);
   expect(`\n${answers.join('\n')}\n`).toMatchInlineSnapshot(`
     "
     person.register
@@ -172,6 +189,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     grant.request         person-unknown
     grant.refuse          request-unknown
     grant.create          person-unknown
+    grant.extend          rules-not-in-force
     grant.revoke          grant-unknown
     access.request        grant-unknown
     access.search         grant-unknown
@@ -195,10 +213,11 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     erasure.cancel        rules-not-in-force
     identity.publish      identity-key-invalid
     dashboard.declare     ok
-    emergency.share       person-unknown
+    emergency.share       person-unknown role-not-allowed
     emergency.unshare     not-permitted
     recovery.share        not-permitted
     recovery.unshare      sharing-off
+    emergency.confirm     rules-not-in-force
     emergency.request     person-unknown
     emergency.countersign emergency-unknown
     emergency.end         emergency-unknown
@@ -212,6 +231,25 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     reshare.confirm
     reshare.finish
     rules.propose         rules-settled
+    "
+  `);
+});
+
+test('the answers towards nobody that differ under the newest rules', () => {
+  const first = new Set(answersTowardsNobody(1));
+  const changed = answersTowardsNobody(RULES_KNOWN).filter((answer) => !first.has(answer));
+  expect(`\n${changed.join('\n')}\n`).toMatchInlineSnapshot(`
+    "
+    keyring.give          person-unknown
+    grant.extend          person-unknown
+    recovery.endorse      person-unknown
+    recovery.prove        recovery-unknown
+    guardianship.accept   person-unknown
+    guardianship.end      guardianship-unknown
+    erasure.request       person-unknown
+    erasure.cancel        not-permitted
+    emergency.share       person-unknown
+    emergency.confirm     person-unknown
     "
   `);
 });

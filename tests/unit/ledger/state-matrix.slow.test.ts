@@ -4,7 +4,7 @@ import { readPerson, TRANSACTION_KINDS } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { person } from './consortium.ts';
 import type { Consortium } from './consortium.ts';
-import { ACTORS, bodyOf, scene } from './matrix-scene.ts';
+import { ACTORS, bodyOf, newestScene, scene } from './matrix-scene.ts';
 import type { Scene } from './matrix-scene.ts';
 
 /**
@@ -64,8 +64,7 @@ function aboutAnother(body: unknown, id: Uint8Array): unknown {
   return replaced > 0 ? made : undefined;
 }
 
-test('who may do what towards a patient, in every state of hers', () => {
-  const played = scene();
+function matrixOf(played: Scene): string {
   // Nothing of hers is under way that would hide who may begin it.
   played.chain.must('gwen', 'recovery.veto', { person: MARIA });
   const chains = Object.values(STATES).map((enter) => {
@@ -94,7 +93,11 @@ test('who may do what towards a patient, in every state of hers', () => {
     return [kind, ...cells];
   });
   const table = [['', ...Object.keys(STATES)], ...rows].map((cells) => cells.join(' | ').trimEnd());
-  expect(`\n${table.join('\n')}\n`).toMatchInlineSnapshot(`
+  return `\n${table.join('\n')}\n`;
+}
+
+test('who may do what towards a patient under version 1, in every state of hers', () => {
+  expect(matrixOf(scene())).toMatchInlineSnapshot(`
     "
      | active | suspended | erased | pending | refused
     person.register | stranger | stranger | stranger | - | -
@@ -115,6 +118,7 @@ test('who may do what towards a patient, in every state of hers', () => {
     grant.request | custodian cover doctor delegate researcher |  |  |  |
     grant.refuse | patient guardian custodian | guardian custodian | guardian custodian | - | -
     grant.create | patient guardian custodian cover |  |  |  |
+    grant.extend |  |  |  |  |
     grant.revoke | patient guardian custodian cover | guardian custodian cover | guardian custodian cover | - | -
     access.request | delegate | delegate |  | - | -
     access.search | delegate | delegate |  | - | -
@@ -142,6 +146,7 @@ test('who may do what towards a patient, in every state of hers', () => {
     emergency.unshare | patient guardian | guardian | guardian |  |
     recovery.share | patient |  |  |  |
     recovery.unshare |  |  |  | - | -
+    emergency.confirm |  |  |  |  |
     emergency.request | cover doctor delegate |  |  |  |
     emergency.countersign | administrator |  |  | - | -
     emergency.end | patient guardian custodian cover administrator | guardian custodian cover administrator | guardian custodian cover administrator | - | -
@@ -155,6 +160,74 @@ test('who may do what towards a patient, in every state of hers', () => {
     reshare.confirm |  |  |  | - | -
     reshare.finish |  |  |  | - | -
     rules.propose | administrator | administrator | administrator | - | -
+    "
+  `);
+});
+
+test('who may do what towards a patient under the newest rules, in every state of hers', () => {
+  expect(matrixOf(newestScene())).toMatchInlineSnapshot(`
+    "
+     | active | suspended | erased | pending | refused
+    person.register | stranger | stranger | stranger | - | -
+    person.approve |  |  |  | administrator |
+    person.refuse |  |  |  | administrator |
+    person.suspend | administrator |  |  |  |
+    person.reinstate |  | administrator |  |  |
+    device.enrol | patient guardian | guardian | guardian | - | -
+    device.revoke | patient |  |  | - | -
+    assignment.request | patient guardian cover delegate |  |  |  |
+    assignment.create | administrator |  |  |  |
+    assignment.accept | patient |  |  |  |
+    assignment.end | patient custodian administrator | custodian administrator | custodian administrator |  |
+    keyring.update | patient custodian |  |  |  |
+    keyring.give | patient custodian |  |  |  |
+    record.anchor | patient device custodian cover |  |  |  |
+    record.erase | patient |  |  |  |
+    grant.request | custodian cover doctor delegate researcher |  |  |  |
+    grant.refuse | patient custodian | custodian | custodian | - | -
+    grant.create | patient custodian cover |  |  |  |
+    grant.extend | patient custodian |  |  |  |
+    grant.revoke | patient custodian cover | custodian cover | custodian cover | - | -
+    access.request | delegate | delegate |  | - | -
+    access.search | delegate | delegate |  | - | -
+    access.report | patient guardian custodian cover | guardian custodian cover |  |  |
+    person.rotate-keys | patient guardian custodian cover doctor delegate researcher auditor administrator | guardian custodian cover doctor delegate researcher auditor administrator | guardian custodian cover doctor delegate researcher auditor administrator | - | -
+    person.erase | patient |  |  |  |
+    person.move | patient |  |  |  |
+    person.receive |  |  |  |  |
+    recovery.start | administrator | administrator |  |  |
+    recovery.veto |  |  |  |  |
+    recovery.endorse |  |  |  |  |
+    recovery.finish |  |  |  |  |
+    recovery.prove |  |  |  | - | -
+    cover.create | patient custodian |  |  |  |
+    cover.end | patient custodian cover | custodian cover | custodian cover |  |
+    guardianship.create | administrator |  |  |  |
+    guardianship.confirm | administrator |  |  |  |
+    guardianship.accept | patient custodian |  |  |  |
+    guardianship.end | patient guardian custodian administrator | patient guardian custodian administrator | guardian custodian administrator |  |
+    erasure.request | patient guardian |  |  |  |
+    erasure.cancel | patient guardian custodian | patient guardian custodian |  |  |
+    identity.publish |  |  |  | - | -
+    dashboard.declare | administrator | administrator | administrator | - | -
+    emergency.share | patient |  |  |  |
+    emergency.unshare | patient |  |  |  |
+    recovery.share | patient |  |  |  |
+    recovery.unshare |  |  |  | - | -
+    emergency.confirm | patient custodian |  |  |  |
+    emergency.request | cover doctor delegate |  |  |  |
+    emergency.countersign | administrator |  |  | - | -
+    emergency.end | patient custodian cover administrator | custodian cover administrator | custodian cover administrator | - | -
+    emergency.review | patient auditor administrator | auditor administrator | auditor administrator | - | -
+    evidence.equivocation |  |  |  | - | -
+    evidence.proxy |  |  |  | - | -
+    membership.admit | administrator | administrator | administrator | - | -
+    membership.remove |  |  |  | - | -
+    membership.vote | administrator | administrator | administrator | - | -
+    reshare.deal |  |  |  | - | -
+    reshare.confirm |  |  |  | - | -
+    reshare.finish |  |  |  | - | -
+    rules.propose |  |  |  | - | -
     "
   `);
 });

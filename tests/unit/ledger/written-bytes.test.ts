@@ -1,12 +1,25 @@
 import { expect, test } from 'vitest';
 import { toHex } from '#crypto';
-import { MOVE_WINDOW_MS, TRANSACTION_KINDS } from '#consensus/ledger';
-import type { Bodies } from '#consensus/ledger';
+import { KINDS, MOVE_WINDOW_MS, TRANSACTION_KINDS } from '#consensus/ledger';
+import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { node, person, standardConsortium } from './consortium.ts';
 import type { Consortium } from './consortium.ts';
-import { ACTORS, bodyOf, scene } from './matrix-scene.ts';
+import { ACTORS, bodyOf, newestScene, scene } from './matrix-scene.ts';
+import type { Scene } from './matrix-scene.ts';
 
 const rowOf = (what: string, chain: Consortium): string => `${what} ${toHex(chain.state.root).slice(0, 16)}`;
+
+/** The state root after each kind, sent by the first actor who may. */
+function rowsOf(played: Scene, kinds: readonly TransactionKind[]): string[] {
+  return kinds.flatMap((kind) => {
+    for (const name of Object.values(ACTORS)) {
+      const chain = played.chain.fork();
+      const body = bodyOf(played.chain, kind, name, 'maria', played) as Bodies[typeof kind];
+      if (chain.send(name, kind, body) === 'ok') return rowOf(kind, chain);
+    }
+    return [];
+  });
+}
 
 /** What the scene has no place for. */
 function later(): string[] {
@@ -36,15 +49,7 @@ function later(): string[] {
  * changes here, so did a format, and that needs a version.
  */
 test('kinds write the bytes that they wrote when they were released', () => {
-  const played = scene();
-  const rows = TRANSACTION_KINDS.flatMap((kind) => {
-    for (const name of Object.values(ACTORS)) {
-      const chain = played.chain.fork();
-      const body = bodyOf(played.chain, kind, name, 'maria', played) as Bodies[typeof kind];
-      if (chain.send(name, kind, body) === 'ok') return rowOf(kind, chain);
-    }
-    return [];
-  });
+  const rows = rowsOf(scene(), TRANSACTION_KINDS);
   expect(`\n${[...rows, ...later()].join('\n')}\n`).toMatchInlineSnapshot(`
     "
     person.register 5f17f00b3824cbbd
@@ -93,6 +98,30 @@ test('kinds write the bytes that they wrote when they were released', () => {
     person.receive a84b4e3be9d390f1
     recovery.unshare f6a9864516f088fe
     membership.remove 29cc6b08bd5449d5
+    "
+  `);
+});
+
+test('the kinds that version 4 added write the same bytes as then', () => {
+  const played = newestScene();
+  const added = TRANSACTION_KINDS.filter((kind) => KINDS[kind].since === 4);
+  const rows = rowsOf(played, added);
+  const { chain } = played;
+  chain.recover('carol', 'new keys');
+  const proof = chain.recoveryProof('carol', 'new keys');
+  expect(chain.apply(chain.signWith('new keys', 'carol', 'recovery.prove', proof))).toBe('ok');
+  rows.push(rowOf('recovery.prove', chain));
+  expect(rows).toHaveLength(added.length);
+  expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
+    "
+    keyring.give 7b122160ecf28888
+    grant.extend 760738d74d29d557
+    recovery.endorse a34d1285fbcce28e
+    guardianship.accept 7e2727bf589be193
+    erasure.request 2277de89986f758d
+    erasure.cancel e9b4a015c22b2225
+    emergency.confirm f7ce32a018f728ef
+    recovery.prove 3e72a93fdc7f088d
     "
   `);
 });

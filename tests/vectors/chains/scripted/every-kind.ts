@@ -25,7 +25,7 @@ import {
   person,
   recordId,
 } from '../../../unit/ledger/consortium.ts';
-import { bodyOf, scene } from '../../../unit/ledger/matrix-scene.ts';
+import { addVersion4, bodyOf, scene } from '../../../unit/ledger/matrix-scene.ts';
 import type { Patient } from '../../../unit/ledger/matrix-scene.ts';
 import type { Recorder } from './recorder.ts';
 
@@ -56,13 +56,14 @@ const STEPS: readonly (readonly [sender: string, kind: TransactionKind, patient?
   ['east-admin-1', 'recovery.finish', 'tom'],
 ];
 
-/** Kinds of `RULES.objections`. Tom disputes his recovery while he is suspended, and another institution endorses it. */
-const OBJECTION_STEPS: typeof STEPS = [
+/** Kinds of version 4. Tom's recovery is disputed, and another institution endorses it. */
+const VERSION_4_STEPS: typeof STEPS = [
   ['maria', 'guardianship.accept'],
+  ['alice', 'keyring.give'],
+  ['alice', 'grant.extend'],
+  ['alice', 'emergency.confirm'],
   ['gwen', 'erasure.request'],
   ['alice', 'erasure.cancel'],
-  ['east-admin-1', 'person.suspend', 'tom'],
-  ['tom', 'recovery.veto', 'tom'],
   ['north-admin-1', 'recovery.endorse', 'tom'],
 ];
 
@@ -72,9 +73,15 @@ export function useEveryKind(chain: Recorder): void {
   reportEquivocation(chain);
   reportFalseConversion(chain);
   publishIdentityKey(chain);
-  const steps = chain.rules >= RULES.objections ? [...OBJECTION_STEPS, ...STEPS] : STEPS;
+  const isVersion4 = chain.rules >= RULES.readers;
+  if (isVersion4) addVersion4(played);
+  const steps = isVersion4 ? [...VERSION_4_STEPS, ...STEPS] : STEPS;
   for (const [sender, kind, patient = 'maria'] of steps)
     chain.must(sender, kind, bodyOf(chain, kind, sender, patient, played) as Bodies[typeof kind]);
+  if (isVersion4) {
+    const proof = chain.recoveryProof('tom', 'recovered tom');
+    chain.expect('ok', chain.signWith('recovered tom', 'tom', 'recovery.prove', proof));
+  }
   chain.timeMs += MOVE_WINDOW_MS;
   const maria = person('maria').id;
   chain.must('west-admin-1', 'person.receive', { person: maria, identifiers: [id32('identifier')] });

@@ -9,6 +9,7 @@ import { quorum } from '#consensus';
 import { epochAt, PROVISIONAL_RECORDS_MAX } from '#consensus/ledger';
 import type { Bodies } from '#consensus/ledger';
 import { genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
+import { useCare } from './care.ts';
 import { useEveryKind } from './every-kind.ts';
 import { Recorder } from './recorder.ts';
 
@@ -21,6 +22,7 @@ const nina = person('nina').id;
 const FIRST_USE: Record<number, (chain: Recorder) => Uint8Array> = {
   2: (chain) => finishResharing(chain, 'north'),
   3: (chain) => chain.sign('nina', 'record.anchor', chain.anchor('nina', 'nina', { first: ['~first'] })),
+  4: (chain) => chain.sign('nina', 'keyring.give', chain.gift('nina', 'nina')),
 };
 
 const version = Number(process.argv[2]);
@@ -66,6 +68,7 @@ founded.save(`rules-${version}-genesis`);
 function useVersionedRules(chain: Recorder): void {
   admitAndRemove(chain, `visitor-${chain.rules}`);
   useDeviceRecords(chain, `band-${chain.rules}`);
+  if (version >= 4) useCare(chain);
 }
 
 function finishResharing(chain: Recorder, name: string): Uint8Array {
@@ -135,10 +138,10 @@ function useDeviceRecords(chain: Recorder, device: string): void {
   chain.expect('ok', anchor({ p1: ['p1', '~word'], p2: ['p2'] }, provisional));
   chain.expect('ok', anchor({ p3: ['p3'] }, provisional));
   // Amended and erased records keep their entries when they are replaced.
-  const [correction] = chain.anchor('nina', 'nina', { correction: ['correction'] }).records;
+  const [correction] = chain.anchor('nina', 'nina', { [device]: [device] }).records;
   chain.expect(
     'ok',
-    anchor({ correction: [] }, { records: [{ ...correction!, previous: idOf('p1') }] }, 'nina'),
+    anchor({ [device]: [] }, { records: [{ ...correction!, previous: idOf('p1') }] }, 'nina'),
   );
   chain.must('nina', 'record.erase', { patient: nina, records: [idOf('p2')] });
   chain.expect('provisional-wrong', anchor({ day: ['day'] }, named('p1', 'p2')));

@@ -4,6 +4,7 @@ import type { CommitCertificate } from '#consensus';
 import {
   encodeGenesis,
   headerVersionAt,
+  isMemberAt,
   readInstitution,
   readNonce,
   rulesAt,
@@ -63,6 +64,19 @@ export class Recorder extends Consortium {
 
   override advance(height: number): void {
     while (this.height < height) this.expect('ok');
+  }
+
+  override grant(patient: string, delegate: string, nonce?: number): Bodies['grant.create'] {
+    return this.#forMembers(super.grant(patient, delegate, nonce));
+  }
+
+  override deposit(patient: string, nonce?: number): Bodies['emergency.share'] {
+    return this.#forMembers(super.deposit(patient, nonce));
+  }
+
+  /** Leaves out the shares of founders that have left. */
+  #forMembers<T extends Pick<Bodies['grant.create'], 'shares'>>(body: T): T {
+    return { ...body, shares: body.shares.filter((share) => isMemberAt(this.get, this.height + 1, share.node)) };
   }
 
   /** Applies a block, and throws unless the outcome is `code`. */
