@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { derivePersonKeys, keywordKey, laneIndexKey, searchTag, SHORT_TAG_BYTES, toHex } from '#crypto';
-import { readWriters, stateKeys } from '#consensus/ledger';
+import { readRunningGrant, readWriters, stateKeys } from '#consensus/ledger';
 import { deviceAnswer } from '#node/client';
 import type { PhrClient, UploadRecord } from '#node/client';
 import { admit, NOVEMBER, openClinic } from './clinic.ts';
@@ -236,5 +236,52 @@ describe('a search', () => {
     expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceIn(TRIALS));
     const years = Array.from({ length: 100 }, (_, i) => `${2026 - i}`);
     expect(await guessed(FEW, ['condition'], [NOVEMBER, ...years])).toBeGreaterThan(chanceIn(FEW));
+  });
+});
+
+describe('the condition of a running share', () => {
+  /** Alice shares one of two conditions, and later Maria's client extends the share to a new generation. */
+  const guessed = async (
+    trials: number,
+    other: { categories: string[]; months: string[] },
+  ): Promise<number> => {
+    const { network, alice, bob, administrators } = await openClinic();
+    return guessedRight(
+      await trialsOf(trials, async (secret) => {
+        const { keys, care, records } = await admit(network, `patient ${network.height}`, 'patient');
+        const patient = keys.id;
+        await administrators[0]!.care.assign(patient, alice.keys.id);
+        await care.acceptAssignment(alice.keys.id);
+        await records.upload({ patient, records: [about(HIV), about(DIABETES, 'medication', '2026-10')] });
+        const seen: Seen[] = [];
+        const { grant } = await watched(network, alice.keys, {}, seen).client.sharing.grant({
+          patient,
+          delegate: bob.keys.id,
+          ...(secret ? { categories: ['condition'], months: [NOVEMBER] } : other),
+          purpose: secret ? 'TREAT' : 'HRESCH',
+          includeNew: true,
+          expiresAtMs: network.timeMs + 60 * DAY_MS,
+        });
+        const writer = watched(network, keys, {}, seen).client;
+        await writer.care.startGeneration(patient);
+        // This record is covered by one of the two conditions only.
+        await writer.records.upload({ patient, records: [about(HIV)] });
+        expect(readRunningGrant((key) => network.state.get(key), grant)?.extensions.length).toBeGreaterThan(
+          0,
+        );
+        return traitsOf(seen);
+      }),
+    );
+  };
+
+  it('is guessed by chance by a node that sees it given, extended and written to; its padded size shows', async () => {
+    expect(await guessed(TRIALS, { categories: ['medication'], months: ['2026-10'] })).toBeLessThan(
+      chanceIn(TRIALS),
+    );
+    const wide = {
+      categories: ['medication', 'laboratory', 'vital-signs'],
+      months: ['2026-08', '2026-09', '2026-10'],
+    };
+    expect(await guessed(FEW, wide)).toBeGreaterThan(chanceIn(FEW));
   });
 });

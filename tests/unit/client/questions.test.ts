@@ -1,9 +1,13 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { encodeCertificate, encodeHeader, HEADER_VERSION } from '#consensus';
+import { keywordKey, searchTag, toHex } from '#crypto';
+import { stateKeys } from '#consensus/ledger';
+import { deviceAnswer } from '#node/client';
 import type { PhrClient } from '#node/client';
 import { CATEGORIES } from '#node/records';
-import { everything, failure, MONTHS, openClinic, readings } from './clinic.ts';
+import { everything, failure, MONTHS, NOVEMBER, openClinic, readings } from './clinic.ts';
 import type { Clinic } from './clinic.ts';
+import { watched } from './distinguisher.ts';
 import { urlOf } from './fake-wire.ts';
 
 describe('what a node is asked', () => {
@@ -88,7 +92,7 @@ describe('what a node is asked', () => {
     const questions = asked.filter(({ length }) => length >= 64);
     expect(questions.length).toBeGreaterThan(0);
     for (const { length } of questions) expect([64, 128, 256, 512]).toContain(length);
-    // The control: a node recognises the same place here, and the same word, which is what the log is for.
+    // A node recognises the same place here, but another word makes no difference.
     const shared = (a: string[][], b: string[][]): number => {
       const seen = new Set(a.filter(({ length }) => length >= 64).flat());
       return b
@@ -97,8 +101,31 @@ describe('what a node is asked', () => {
         .filter((key) => seen.has(key)).length;
     };
     expect(shared(asked, other)).toBeGreaterThan(0);
-    expect(shared(asked, again)).toBeGreaterThan(shared(asked, other));
+    expect(shared(asked, again)).toBe(shared(asked, other));
   });
+});
+
+it('a node that withholds the log learns no word, even with the kit of a revoked watch', async () => {
+  const { network, maria } = await openClinic();
+  const patient = maria.keys.id;
+  const keys = network.person('watch');
+  const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
+  await maria.care.enrolDevice({ ...answer, categories: ['vital-signs'], months: [NOVEMBER] });
+  const watch = network.client(keys);
+  await watch.records.upload({ patient, records: readings(3) });
+  const { ixLane } = watch.vault.keyrings[0]!.kits[0]!;
+  await maria.care.revokeDevice(keys.id);
+  network.tampering = { isWithoutLog: true };
+  const search = async (keywords: string, matching: 'device' | 'questions') => {
+    const { client, seen } = watched(network, maria.keys, { matching });
+    const { hits } = await client.records.search({ ...everything(patient), keywords });
+    const place = toHex(stateKeys.index(patient, keys.id, searchTag(keywordKey(ixLane, keywords), 0)));
+    return { found: hits.length, isLearned: seen.some(({ question }) => question.includes(place)) };
+  };
+  expect(await search('hiv', 'device')).toEqual({ found: 0, isLearned: false });
+  expect(await search('heart', 'device')).toEqual({ found: 1, isLearned: false });
+  // The control: a program that chooses to search by questions.
+  expect(await search('hiv', 'questions')).toEqual({ found: 0, isLearned: true });
 });
 
 it.each(['device', 'questions'] as const)(
