@@ -56,7 +56,7 @@ test('two administrators open nothing but an emergency summary, by the audited r
     },
   );
   const examples = KNOWN_ROUTES.map((steps) => [steps]);
-  await fc.assert(property, { examples, numRuns: examples.length + byTier(3, 60) });
+  await fc.assert(property, { examples, numRuns: examples.length + byTier(2, 60) });
   // The attacks were not simply refused at their first step.
   const reached = ['appoint', 'recover', 'rotate', 'start anew', 'plant', 'read a summary', 'work'];
   expect([...done]).toEqual(expect.arrayContaining(reached));

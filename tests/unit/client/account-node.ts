@@ -4,7 +4,7 @@ import { deriveHardeningKeys } from '#crypto/hardening';
 import { readPerson } from '#consensus/ledger';
 import { API_PREFIX, connect } from '#node/client';
 import type { PhrClient, Unlock } from '#node/client';
-import { Hardener } from '#node/services';
+import { Hardener, signHost } from '#node/services';
 import type { Account, HardeningAnswer } from '#node/services';
 import { FakeServices } from '../dashboard/fake-services.ts';
 import { serveFake } from '../dashboard/harness.ts';
@@ -53,6 +53,7 @@ export class AccountNode {
     const services = Object.assign(new FakeServices(), {
       nodeId,
       chainId,
+      signHost: (host: string) => signHost({ backend, chainId, keys: nodes[0]! }, host),
       hardenings: ({ blinded }: { blinded: Uint8Array }) => {
         const answer = decode(hardener.answer(nodeId, blinded), 512) as Omit<HardeningAnswer, 'node'>;
         return Promise.resolve([{ ...answer, node: keys.id }]);

@@ -229,7 +229,7 @@ describe('a renewed deposit', () => {
     const later = anchoredSince(network, height);
     expect(later.length).toBeGreaterThan(1);
     expect([...found(kept, later), ...(await opened(network, kept, later))]).toEqual([]);
-    expect(await failure(dana.emergencies.optIn({ patient }))).toBe('no-access');
+    expect(await failure(dana.emergencies.optIn({ patient }))).toBe('not-permitted');
     expect(await inEmergency()).toMatchObject({
       allergies: ['Latex', 'Penicillin', 'Peanut'],
       complete: true,
