@@ -28,7 +28,7 @@ describe('the installed package', () => {
     expect(globSync('lib/**/inputs.sha256', { cwd: installed })).toEqual([]);
   });
 
-  it('passes all ten steps of the demo', async () => {
+  it('passes all steps of the demo', async () => {
     expect(await shell.run('command -v phr')).toBe(`${shell.prefix}/bin/phr\n`);
     keepDemoData = true;
     expectDemoPassed(await shell.run(demo));

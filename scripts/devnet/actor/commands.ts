@@ -54,7 +54,7 @@ export interface ActorCommands {
       ms: number;
     };
   };
-  /** Commits an access request for hits of earlier searches, without having anything converted yet. */
+  /** Commits an access request for hits of earlier searches that one part of the grant opens, without having anything converted yet. */
   bankAccess: { args: { grant: string; records: string[] }; result: { access: string; height: number } };
   /** Asks the proxies to convert a committed access request; counts what they give and names who refuses and why. */
   convert: {
@@ -162,6 +162,7 @@ export interface GrantArgs {
   months: string[];
   purpose: string;
   expiresAtMs: number;
+  includeNew: boolean;
   threshold: number;
   request: string | null;
 }

@@ -19,6 +19,7 @@ import {
   errorSchema,
   purposeCommitment,
 } from '#node/client';
+import type { GrantPart } from '#node/client';
 import type { Handlers } from './handlers.ts';
 import { foundJson, hitsOf, openedJson } from './record-handlers.ts';
 import type { PersonSession } from './session.ts';
@@ -86,16 +87,19 @@ export const sharingHandlers: Pick<
   },
   async bankAccess(session, { grant: grantText, records }) {
     const client = session.client();
-    const grant = fromHex(grantText);
-    const { terms } = await client.sharing.open(grant);
-    const items = hitsOf(session, records).map((hit) => {
-      const granted = terms.compartments.find(
-        ({ compartment: { name } }) =>
-          name.category === hit.compartment.category && name.period === hit.compartment.period,
-      );
-      if (granted === undefined) throw new ClientError('no-access', { what: 'outside the grant' });
-      return { record: hit.recordId, slot: 0, rekey: granted.rekey };
-    });
+    const { parts } = await client.sharing.open(fromHex(grantText));
+    const hits = hitsOf(session, records);
+    const itemsIn = ({ terms }: GrantPart) =>
+      hits.flatMap(({ recordId, compartment: { category, generation, period } }) => {
+        const granted = terms.compartments.find(
+          ({ compartment: { name } }) =>
+            name.category === category && name.generation === generation && name.period === period,
+        );
+        return granted === undefined ? [] : [{ record: recordId, slot: 0, rekey: granted.rekey }];
+      });
+    const part = parts.find((one) => itemsIn(one).length === hits.length);
+    if (part === undefined) throw new ClientError('no-access', { what: 'outside the grant' });
+    const [grant, items] = [part.grant.id, itemsIn(part)];
     const purpose = purposeCommitment(client.backend.random(32), 'TREAT');
     const { hash, height } = await client.submit('access.request', { grant, items, purpose });
     return { access: toHex(hash), height };

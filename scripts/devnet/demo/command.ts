@@ -18,8 +18,8 @@ export const demoCommand: Command = {
   summary: 'play the whole mission on four real nodes and assert every claim',
   usage: '[--data <directory>] [--port <first port>] [--keep] [--verbose]',
   help: `
-Starts four nodes on fresh data and ports that are free, plays ten steps with people in processes of their own, prints
-one line a step, and ends with "n of 10 true". Exit code 0 only for all ten.
+Starts four nodes on fresh data and ports that are free, plays eleven steps with people in processes of their own, prints
+one line a step, and ends with "n of 11 true". Exit code 0 only if all are true.
 
   --data <directory>   default ${join(DATA_DEFAULT, 'demo')}; removed afterwards when all is true
   --port <port>        first port to try

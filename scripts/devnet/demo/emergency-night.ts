@@ -41,8 +41,10 @@ export async function playNight(world: World, awake: readonly string[]): Promise
   await world.actor('east-admin-1').call('countersignEmergency', { emergency });
   const opening = await bob.call('openEmergency', { emergency }, { timeoutMs: 60_000 });
   const card = world.notes.marias.filter(({ category }) => category === 'emergency');
+  const ofCard = opening.opened.filter((one) => card.some(({ digest }) => digest === one.digest));
+  claimEqual(opening.opened.length - ofCard.length, 1, 'summaries that her software keeps beside the card');
   claimSame(
-    opening.opened.map(({ digest }) => digest),
+    ofCard.map(({ digest }) => digest),
     card.map(({ digest }) => digest),
     'the emergency card that Bob opens, byte for byte',
   );
@@ -68,6 +70,6 @@ export async function playNight(world: World, awake: readonly string[]): Promise
     review?.duty ?? 'nothing',
   );
   const { moved } = await maria.call('renewEmergency', { patient });
-  claimEqual(moved, card.length, 'records of the card in a new generation');
-  return `at night ${awake.join(', ')} open ${opening.opened.length} records of the emergency card for Bob in ${opening.ms.toFixed(0)} ms, after a second person vouched; Maria is told, the receipt verifies offline, and afterwards nothing opens`;
+  claimEqual(moved, opening.opened.length, 'emergency records in a new generation');
+  return `at night ${awake.join(', ')} open the emergency summary and the ${card.length} records of the card for Bob in ${opening.ms.toFixed(0)} ms, after a second person vouched; Maria is told, the receipt verifies offline, and afterwards nothing opens`;
 }

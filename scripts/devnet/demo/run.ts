@@ -7,10 +7,11 @@ import { uploadStep } from './step-03-upload.ts';
 import { searchStep } from './step-04-search.ts';
 import { grantStep } from './step-05-grant.ts';
 import { delegateStep } from './step-06-delegate.ts';
-import { faultsStep } from './step-07-faults.ts';
-import { revokeStep } from './step-08-revoke.ts';
-import { auditStep } from './step-09-audit.ts';
-import { canariesStep } from './step-10-canaries.ts';
+import { newRecordsStep } from './step-07-new-records.ts';
+import { faultsStep } from './step-08-faults.ts';
+import { revokeStep } from './step-09-revoke.ts';
+import { auditStep } from './step-10-audit.ts';
+import { canariesStep } from './step-11-canaries.ts';
 import { Untrue } from './step.ts';
 import type { DemoStep } from './step.ts';
 import type { World } from './world.ts';
@@ -22,6 +23,7 @@ export const STEPS: readonly DemoStep[] = [
   searchStep,
   grantStep,
   delegateStep,
+  newRecordsStep,
   faultsStep,
   revokeStep,
   auditStep,

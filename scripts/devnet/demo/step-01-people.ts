@@ -10,6 +10,7 @@ const APPLICANTS = [
   { name: 'tom', home: 'north', role: 'patient' },
   { name: 'alice', home: 'north', role: 'doctor' },
   { name: 'bob', home: 'east', role: 'doctor' },
+  { name: 'carl', home: 'east', role: 'doctor' },
   { name: 'mallory', home: 'north', role: 'doctor' },
 ] as const;
 const OTHERS = [
@@ -41,11 +42,12 @@ export const peopleStep: DemoStep = {
       approveDoctor(world, 'bob', 'east'),
       approveDoctor(world, 'alice', 'north'),
     ]);
+    await approveDoctor(world, 'carl', 'east');
     await claimRefusedStaysOut(world);
-    for (const name of ['maria', 'tom', 'alice', 'bob']) {
+    for (const name of ['maria', 'tom', 'alice', 'bob', 'carl']) {
       claimEqual((await world.actor(name).call('myself', {})).status, 'active', name);
     }
-    return `${world.plan.nodes.length} institutions, chain ${world.chainId.slice(0, 12)}; 4 of 5 applicants approved (doctors by two administrators), 8 early, foreign or repeated tries refused, the refused one stays out`;
+    return `${world.plan.nodes.length} institutions, chain ${world.chainId.slice(0, 12)}; 5 of 6 applicants approved (doctors by two administrators), early, foreign and repeated tries refused, the refused one stays out`;
   },
 };
 

@@ -20,7 +20,8 @@ export const uploadStep: DemoStep = {
     const [maria, tom] = [world.actor('maria'), world.actor('tom')];
     const gateway = world.actor('gateway');
     const answer = await gateway.call('answerPatient', { patient: maria.person });
-    const months = [...WEARABLE_MONTHS, '2026-12'];
+    const nextMonth = new Date(world.nextMonthMs).toISOString().slice(0, 7);
+    const months = [...new Set([...WEARABLE_MONTHS, '2026-12', nextMonth])];
     const { device } = await maria.call('enrolDevice', { ...answer, categories: ['vital-signs'], months });
     world.notes.device = device;
     claimEqual(device, gateway.person, 'the enrolled device');

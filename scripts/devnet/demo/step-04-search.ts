@@ -63,7 +63,6 @@ async function claimWearable(world: World): Promise<void> {
   const expected = world.notes.marias.filter(
     ({ category, month }) => category === 'vital-signs' && month === '2026-11',
   );
-  world.notes.granted = expected;
   const listing = await alice.call('search', {
     patient,
     categories: ['vital-signs'],

@@ -1,17 +1,20 @@
+import { monthsUntil } from '#node/client';
 import { identifyProcess, processState } from '../process-table.ts';
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
 import { claimRefused, noted } from './world.ts';
 
-const DAYS_30_MS = 30 * 24 * 3_600_000;
+/** Long enough to reach the next month from any date. */
+const DAYS = 45;
+const DAY_MS = 24 * 3_600_000;
 export const GRANTED_CATEGORY = 'vital-signs';
 export const GRANTED_MONTH = '2026-11';
 export const THRESHOLD = 3;
 
-/** One category and one month, three of four proxies; then the doctor goes away. */
+/** One category of one month and its new records, three of four proxies; then the doctor goes away. */
 export const grantStep: DemoStep = {
   number: 5,
-  title: 'a doctor grants one category of one month to a colleague elsewhere, and goes away',
+  title: 'a doctor shares one category with a colleague elsewhere, new records included, and goes away',
   needs: [3, 4],
   async run(world) {
     const [alice, bob] = [world.actor('alice'), world.actor('bob')];
@@ -21,13 +24,15 @@ export const grantStep: DemoStep = {
       to: alice.person,
       message: 'second opinion on the heart rate',
     });
+    const nowMs = Date.now();
     const terms = {
       patient,
       delegate: bob.person,
       categories: [GRANTED_CATEGORY],
       months: [GRANTED_MONTH],
       purpose: 'TREAT',
-      expiresAtMs: Date.now() + DAYS_30_MS,
+      expiresAtMs: nowMs + DAYS * DAY_MS,
+      includeNew: true,
     };
     await claimRefused(
       bob,
@@ -52,8 +57,12 @@ export const grantStep: DemoStep = {
 
     const opened = await bob.call('readGrant', { grant });
     claimSame(opened.categories, [GRANTED_CATEGORY], 'categories that Bob was given');
-    claimSame(opened.months, [GRANTED_MONTH], 'months that Bob was given');
+    const months = [...new Set([GRANTED_MONTH, ...monthsUntil(nowMs, terms.expiresAtMs)])];
+    claimSame(opened.months, months, 'months that Bob was given');
+    world.notes.granted = world.notes.marias.filter(
+      ({ category, month }) => category === GRANTED_CATEGORY && months.includes(month),
+    );
     claimEqual(opened.purpose, 'TREAT', 'purpose');
-    return `asked and granted in block ${height}: ${GRANTED_CATEGORY} of ${GRANTED_MONTH}, ${THRESHOLD} of ${world.plan.nodes.length} proxies, 30 days; Alice's process (pid ${pid}) has ended, her vault of ${vaultBytes} bytes is sealed`;
+    return `Bob asks and Alice grants in block ${height}: ${GRANTED_CATEGORY} of ${GRANTED_MONTH} and of every month from now until the share ends in ${DAYS} days, through ${THRESHOLD} of ${world.plan.nodes.length} proxies; Alice's process (pid ${pid}) has ended, her vault of ${vaultBytes} bytes is sealed`;
   },
 };

@@ -1,6 +1,6 @@
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { GRANTED_CATEGORY, GRANTED_MONTH, THRESHOLD } from './step-05-grant.ts';
+import { GRANTED_CATEGORY, THRESHOLD } from './step-05-grant.ts';
 import { claimRefused, noted } from './world.ts';
 import type { World } from './world.ts';
 
@@ -52,16 +52,13 @@ async function claimShut(world: World): Promise<string> {
   const bob = world.actor('bob');
   const grant = noted(world.notes.grant, 'the grant');
   const maria = world.actor('maria').person;
-  const { marias, toms } = world.notes;
+  const { marias, toms, granted } = world.notes;
   const otherCategory = noted(
     marias.find(({ category }) => category === 'laboratory'),
     'a laboratory record',
   );
   const otherMonth = noted(
-    marias.find(
-      ({ category, month }) =>
-        category === GRANTED_CATEGORY && month !== GRANTED_MONTH && month.startsWith('2026'),
-    ),
+    marias.findLast((one) => one.category === GRANTED_CATEGORY && !granted.includes(one)),
     'a reading of another month',
   );
   const otherPatient = noted(

@@ -2,7 +2,7 @@ import type { World } from './world.ts';
 
 /** One claim of the mission, played and asserted. */
 export interface DemoStep {
-  /** Its place in the mission, 1 to 10. */
+  /** Its place in the mission, counted from 1. */
   number: number;
   title: string;
   /** Steps whose results this one uses. */

@@ -32,10 +32,14 @@ export interface Notes {
   accesses: string[];
   /** Records that Bob opened. */
   opened: string[];
+  /** The reading of next month, which only an extension of the grant opens. */
+  newReading?: string;
   revokedHeight?: number;
   /** Word that stands in a note on one of the granted records. */
   noteRecord?: string;
 }
+
+const startOfNextMonth = (now: Date): number => Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + 1);
 
 /** Everything that the steps share: a running network, people in processes of their own, and what came out so far. */
 export class World {
@@ -45,6 +49,8 @@ export class World {
   readonly chainId: string;
   readonly canaries: Canaries = drawCanaries('kq');
   readonly notes: Notes = { marias: [], toms: [], granted: [], accesses: [], opened: [] };
+  /** When the next calendar month begins. */
+  readonly nextMonthMs = startOfNextMonth(new Date());
   readonly progress: (text: string) => void;
   readonly signal: AbortSignal;
   /** Undefined while nothing captures; `captureSkipped` then says why. */

@@ -49,8 +49,8 @@ describe('the demo', () => {
     expect(outcomeText(outcomes[4]!)).toMatch(/UNTRUE.*broken/);
   });
 
-  it('has ten steps that depend on earlier ones only', () => {
-    expect(STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  it('has eleven steps that depend on earlier ones only', () => {
+    expect(STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
     for (const { number, needs } of STEPS) expect(needs.every((need) => need < number)).toBe(true);
   });
 

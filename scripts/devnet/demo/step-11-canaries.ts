@@ -20,7 +20,7 @@ const MEGABYTE = 1024 * 1024;
 
 /** What stood in records, keywords and passphrases is nowhere on or in any node; and the search for it is not blind. */
 export const canariesStep: DemoStep = {
-  number: 10,
+  number: 11,
   title: 'no node has seen a plaintext, a keyword or a passphrase',
   needs: [3],
   async run(world) {

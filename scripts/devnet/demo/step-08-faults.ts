@@ -13,7 +13,7 @@ const CATCH_UP_TIMEOUT_MS = 45_000;
 
 /** One node dies and all goes on; two, and nothing commits and nothing is lost. */
 export const faultsStep: DemoStep = {
-  number: 7,
+  number: 8,
   title:
     'one node is killed and all goes on, an emergency at night too; with two dead nothing commits and nothing is lost',
   needs: [1, 3],

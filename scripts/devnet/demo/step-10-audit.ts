@@ -11,9 +11,9 @@ const FORGERIES = 6;
 
 /** Who saw what, when, under which grant; and the proof of it without any node. */
 export const auditStep: DemoStep = {
-  number: 9,
+  number: 10,
   title: 'the patient sees who saw what, and the list verifies offline',
-  needs: [6, 8],
+  needs: [6, 9],
   async run(world) {
     const [maria, bob, alice] = [world.actor('maria'), world.actor('bob'), world.actor('alice')];
     const grant = noted(world.notes.grant, 'the grant');
@@ -38,7 +38,7 @@ export const auditStep: DemoStep = {
     const kinds = (kind: string, actor: string) =>
       seen.lines.filter((line) => line.kind === kind && line.actor === actor).length;
     claimEqual(kinds('grant.create', alice.person), 1, 'grants by Alice');
-    claimEqual(kinds('grant.revoke', maria.person), 1, 'revocations by Maria');
+    claimEqual(kinds('grant.revoke', maria.person), 2, "revocations by Maria, of Carl's share and of Bob's");
     claim(kinds('access.report', alice.person) > 0, "reports of Alice's openings", 0);
 
     const file = join(world.peopleDir, 'audit.export');

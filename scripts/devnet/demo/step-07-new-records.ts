@@ -1,0 +1,72 @@
+import { claim, claimEqual, claimSame } from './step.ts';
+import type { DemoStep } from './step.ts';
+import { GRANTED_CATEGORY, GRANTED_MONTH, THRESHOLD } from './step-05-grant.ts';
+import { noted } from './world.ts';
+import type { World } from './world.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** Alice's share survives a key change and reaches a later month, although her process has ended. */
+export const newRecordsStep: DemoStep = {
+  number: 7,
+  title: 'the share keeps up with new keys and a new month while the doctor stays away',
+  needs: [6],
+  async run(world) {
+    const [maria, bob] = [world.actor('maria'), world.actor('bob')];
+    const grant = noted(world.notes.grant, 'the grant');
+    const ended = await endAnotherShare(world);
+
+    const { records } = await world.actor('gateway').call('uploadWearable', {
+      patient: maria.person,
+      subject: 'urn:uuid:maria',
+      seed: 13,
+      startMs: world.nextMonthMs,
+      endMs: world.nextMonthMs + HOUR_MS,
+      intervalMs: HOUR_MS,
+    });
+    world.notes.marias.push(...records);
+    const reading = noted(records[0], 'a new reading');
+    claimEqual(reading.month, new Date(world.nextMonthMs).toISOString().slice(0, 7), 'month of the reading');
+
+    const found = await bob.call('searchShared', { grant, keywords: '*' });
+    claim(found.complete, 'a complete answer', 'one that may miss records');
+    claimSame(
+      found.hits.map(({ record }) => record),
+      [...world.notes.granted, reading].map(({ record }) => record),
+      'records in the grant',
+    );
+    const generation = found.hits.find(({ record }) => record === reading.record)?.generation ?? 0;
+    claim(generation >= 1, 'a reading under new keys', `generation ${generation}`);
+    const { opened, accesses } = await bob.call('openShared', { grant, records: [reading.record] });
+    world.notes.accesses.push(...accesses);
+    claimEqual(opened[0]?.digest ?? 'none', reading.digest, 'content of the new reading');
+    world.notes.opened.push(reading.record);
+    world.notes.newReading = reading.record;
+
+    const { lines } = await maria.call('whoHasSeen', { patient: maria.person });
+    claimSame(
+      lines.filter(({ kind }) => kind === 'grant.extend').map(({ actor }) => actor),
+      [maria.person],
+      'people who extended the share',
+    );
+    claim(!world.actor('alice').running, 'no process of Alice', 'a running one');
+    return `Maria stops a share with Carl in block ${ended}, so her software changes her keys and extends Bob's share to them; her device then sends a reading for ${reading.month} (the demo dates it next month instead of waiting; no clock is changed); Bob finds it in key generation ${generation} and opens it, byte for byte; Alice has not signed in again`;
+  },
+};
+
+/** Ending any share starts a new key generation. @returns the block of the revocation */
+async function endAnotherShare(world: World): Promise<number> {
+  const maria = world.actor('maria');
+  const { grant } = await maria.call('grant', {
+    patient: maria.person,
+    delegate: world.actor('carl').person,
+    categories: [GRANTED_CATEGORY],
+    months: [GRANTED_MONTH],
+    purpose: 'TREAT',
+    expiresAtMs: Date.now() + HOUR_MS,
+    includeNew: false,
+    threshold: THRESHOLD,
+    request: null,
+  });
+  return (await maria.call('revoke', { grant })).height;
+}

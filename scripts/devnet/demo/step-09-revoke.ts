@@ -1,0 +1,75 @@
+import { claim, claimEqual, claimSame } from './step.ts';
+import type { DemoStep } from './step.ts';
+import { GRANTED_CATEGORY, GRANTED_MONTH, THRESHOLD } from './step-05-grant.ts';
+import { claimRefused, noted } from './world.ts';
+import type { World } from './world.ts';
+
+/** From the block of the revocation on every single proxy refuses, even what was requested before. */
+export const revokeStep: DemoStep = {
+  number: 9,
+  title: 'one revocation ends the whole share: every proxy refuses, and later records get new keys',
+  needs: [7],
+  async run(world) {
+    const [maria, bob, gateway] = [world.actor('maria'), world.actor('bob'), world.actor('gateway')];
+    const grant = noted(world.notes.grant, 'the grant');
+    const old = await bankRequest(world, noted(world.notes.opened[0], 'a record that Bob opened'));
+    const recent = await bankRequest(world, noted(world.notes.newReading, 'the new reading'));
+
+    const { height } = await maria.call('revoke', { grant });
+    world.notes.revokedHeight = height;
+    for (const { access, records } of [old, recent]) {
+      const after = await bob.call('convert', { access });
+      claimEqual(after.answers.length, 0, 'proxies that convert a banked request after the revocation');
+      claimSame(
+        after.refusals.map(({ node }) => node),
+        world.nodeNames,
+        'proxies that refuse',
+      );
+      for (const { node, code } of after.refusals) claimEqual(code, 'grant-revoked', `reason of ${node}`);
+      await claimRefused(bob, 'bankAccess', { grant, records }, ['grant-revoked'], 'a new access request');
+    }
+
+    const kept = await bob.call('searchShared', { grant, keywords: '*' });
+    const newer = await gateway.call('uploadNote', {
+      patient: maria.person,
+      category: GRANTED_CATEGORY,
+      month: GRANTED_MONTH,
+      text: 'after the revocation',
+      keywords: ['*', 'later'],
+    });
+    world.notes.marias.push(...newer.records);
+    const seen = await bob.call('searchShared', { grant, keywords: '*' });
+    claimSame(
+      seen.hits.map((hit) => hit.record),
+      kept.hits.map((hit) => hit.record),
+      'what Bob can list',
+    );
+    const own = await maria.call('search', {
+      patient: maria.person,
+      categories: [GRANTED_CATEGORY],
+      months: [GRANTED_MONTH],
+      keywords: 'later',
+    });
+    claimSame(
+      own.hits.map((hit) => hit.record),
+      newer.records.map((one) => one.record),
+      'what Maria finds',
+    );
+    const generation = own.hits[0]?.generation ?? 0;
+    const reached = Math.max(...seen.hits.map((hit) => hit.generation));
+    claim(generation > reached, `a generation after ${reached}`, generation);
+    return `Maria revokes once, in block ${height}; for an old record and for the new reading alike, a request committed before that is refused by ${world.nodeNames.join(', ')}, and a new one by the ledger; what was written since is in key generation ${generation}, which Bob cannot even list`;
+  },
+};
+
+/** Commits two requests for a record: one shows that they work, and the other is kept for after the revocation. */
+async function bankRequest(world: World, record: string): Promise<{ access: string; records: string[] }> {
+  const bob = world.actor('bob');
+  const request = { grant: noted(world.notes.grant, 'the grant'), records: [record] };
+  const used = await bob.call('bankAccess', request);
+  const banked = await bob.call('bankAccess', request);
+  world.notes.accesses.push(used.access, banked.access);
+  const { answers } = await bob.call('convert', { access: used.access });
+  claim(answers.length >= THRESHOLD, 'proxies that convert before the revocation', answers.length);
+  return { access: banked.access, records: request.records };
+}
