@@ -62,12 +62,12 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   const owner: Owner = { patient: patient ?? client.keys.id, grant };
   const options: CallOptions = { signal: io.signal, patienceMs: PATIENCE_MS };
   const { files, gap } = await listFiles(client, owner, when, options);
+  const found = files.find(({ file }) => file === wanted);
+  if (gap !== undefined && found === undefined) io.err(gapWarning(gap));
   if (out === undefined) {
-    if (gap !== undefined) io.err(gapWarning(gap));
     for (const file of files) io.out(isJson ? `${JSON.stringify(file)}\n` : lineOf(file));
     return EXIT.ok;
   }
-  const found = files.find(({ file }) => file === wanted);
   if (found === undefined) throw new UsageError('no such file in these months');
   const begun = performance.now();
   const display = displayOf(io, isJson);

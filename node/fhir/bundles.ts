@@ -29,15 +29,13 @@ export function searchBundle(
   nowMs: number,
 ): Resource {
   const all = [...views];
-  const isComplete = all.every((view) => view.isComplete);
-  const height = Math.min(...all.map((view) => view.height));
   const notes: Issue[] = query.ignored.map((name) => ({
     severity: 'warning',
     code: 'not-supported',
     diagnostics: `not searched by ${name.slice(0, 64)}`,
     expression: name,
   }));
-  if (!isComplete)
+  if (!all.every(({ isComplete }) => isComplete))
     notes.push({ severity: 'warning', code: 'processing', diagnostics: 'there may be more than was found' });
   const { base } = place;
   const entry = [
@@ -45,21 +43,25 @@ export function searchBundle(
     ...found.included.map((shown) => entryOf(base, shown, shown.resource, 'include')),
     ...(notes.length === 0 ? [] : [{ resource: outcomeOf(notes), search: { mode: 'outcome' } }]),
   ];
-  const proof = isComplete
-    ? { code: 'complete', display: `All that was anchored up to block ${height} was searched, by proof` }
-    : { code: 'incomplete', display: 'There may be more' };
   return {
     resourceType: 'Bundle',
     id: crypto.randomUUID(),
-    meta: {
-      lastUpdated: new Date(nowMs).toISOString(),
-      ...(all.length === 0 ? {} : { tag: [{ system: PROOF_SYSTEM, ...proof }] }),
-    },
+    meta: { lastUpdated: new Date(nowMs).toISOString(), ...proofTagOf(all) },
     type: 'searchset',
     total: found.total,
     link: linksOf(place, query, found),
     ...(entry.length === 0 ? {} : { entry }),
   };
+}
+
+/** The part of a Bundle's `meta` that says whether these records were read completely. */
+export function proofTagOf(views: readonly ChartView[]): { tag?: readonly object[] } {
+  if (views.length === 0) return {};
+  const height = Math.min(...views.map((view) => view.height));
+  const proof = views.every(({ isComplete }) => isComplete)
+    ? { code: 'complete', display: `All that was anchored up to block ${height} was searched, by proof` }
+    : { code: 'incomplete', display: 'There may be more' };
+  return { tag: [{ system: PROOF_SYSTEM, ...proof }] };
 }
 
 function linksOf(

@@ -4,7 +4,7 @@ import { objectsOf, textOf } from '#node/records';
 import type { Resource } from '#node/records';
 import type { Account } from './account.ts';
 import { bytesAnswer, wantsBytes } from './binary.ts';
-import { historyBundle, searchBundle } from './bundles.ts';
+import { historyBundle, proofTagOf, searchBundle } from './bundles.ts';
 import type { Past } from './bundles.ts';
 import type { Interaction } from './access.ts';
 import { viewWithin } from './chart.ts';
@@ -130,7 +130,8 @@ export class Reading {
       .filter(({ resource }) => type === undefined || resource.resourceType === type)
       .flatMap(versionsOf)
       .filter(({ timeMs }) => timeMs >= sinceMs && timeMs <= (query.untilMs ?? Number.POSITIVE_INFINITY));
-    const resource = historyBundle(request, all, query);
+    const meta = proofTagOf([...views.values()]);
+    const resource = { ...historyBundle(request, all, query), ...(views.size === 0 ? {} : { meta }) };
     await this.#reportEntries(resource, [...views.values()], request);
     return { status: 200, resource };
   }

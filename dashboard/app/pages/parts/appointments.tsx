@@ -10,10 +10,12 @@ import { Ready } from './ready.tsx';
 export function Appointments(props: {
   patient?: string;
   base: string;
+  /** False when the reader may be missing records. */
+  isComplete: boolean;
   /** Nothing else on the page says why the record does not open. */
   isAlone?: boolean;
 }) {
-  const { patient = '', base, isAlone = false } = props;
+  const { patient = '', base, isComplete, isAlone = false } = props;
   const state = useCall('contact.appointments', { patient });
   if (state.kind === 'failed' && isAlone) return <Ready state={state}>{() => null}</Ready>;
   if (state.kind !== 'ready') return null;
@@ -26,7 +28,7 @@ export function Appointments(props: {
   if (state.value.length === 0)
     return (
       <p class="soft">
-        {t('clinical.ahead.none')} {add}
+        {t(isComplete ? 'clinical.ahead.none' : 'clinical.ahead.unknown')} {add}
       </p>
     );
   // What takes place stands before what was called off.

@@ -54,12 +54,16 @@ export function MeasuredPage(props: {
 
 /** Everything that was found, under whose it is; `children` stand where there is nothing. */
 export function Measured({ page, children }: { page: SeriesPage; children?: ComponentChildren }) {
-  const { banner, found, proof } = page;
+  const { banner, found, proof, isComplete } = page;
+  // A share may leave out the months that were asked for.
+  const none = banner.gap === 'unshared' ? 'record.list.unshared' : 'record.series.empty';
   return (
     <>
       <PatientBanner banner={banner} />
       <GapNotice proof={proof} />
-      {found.length === 0 ? <Empty title={t('record.series.empty')}>{children}</Empty> : null}
+      {found.length === 0 ? (
+        <Empty title={t(isComplete ? none : 'record.list.unknown')}>{children}</Empty>
+      ) : null}
       <Plots found={found} />
       <ProofLine {...proof} />
     </>

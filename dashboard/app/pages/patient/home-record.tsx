@@ -18,7 +18,7 @@ export function HomeRecord() {
       </Ready>
       {/* They take the whole log: who she is and what she does not bear go first. */}
       {holds.kind === 'ready' && holds.value.banner.gap !== 'coming' ? (
-        <Appointments base="/patient" isAlone />
+        <Appointments base="/patient" isAlone isComplete={holds.value.banner.gap === null} />
       ) : null}
     </>
   );

@@ -70,9 +70,13 @@ function Key({ place, holds }: { place: Place; holds: HoldsView }) {
       <RecordReady state={latest} place={place}>
         {({ vitals, results, proof }) => (
           <>
-            {isShared && vitals.length === 0 ? null : <Vitals vitals={vitals} base={base} />}
+            {isShared && vitals.length === 0 ? null : (
+              <Vitals vitals={vitals} base={base} isComplete={proof.gap === undefined} />
+            )}
             <Results results={results} base={base} caption={t('record.results.latest')} />
-            {isShared ? null : <Appointments patient={whose.patient} base={base} />}
+            {isShared ? null : (
+              <Appointments patient={whose.patient} base={base} isComplete={proof.gap === undefined} />
+            )}
             {holds.proof === null ? null : <ProofLine {...proof} />}
           </>
         )}

@@ -86,20 +86,7 @@ export function Listed(props: { place: Place; category: string; words?: string }
                 onEarlier={() => setCount(Math.max(count, chart.lines.length) + LISTED)}
               />
             ) : (
-              <>
-                {words === '' ? (
-                  <Empty
-                    title={t(place.reader === 'colleague' ? 'record.list.unshared' : 'record.list.empty')}
-                  />
-                ) : (
-                  <Empty
-                    title={t(place.reader === 'colleague' ? 'record.list.unshared' : 'record.list.no-words')}
-                  >
-                    <p>{t('record.list.no-words.text')}</p>
-                  </Empty>
-                )}
-                {chart.isComplete ? <ProofLine {...chart.proof} /> : <p>{t('record.list.incomplete')}</p>}
-              </>
+              <NothingFound chart={chart} place={place} isSearch={words !== ''} />
             )}
             {chart.wasAsked ? <p class="soft">{t('record.list.asked')}</p> : null}
           </>
@@ -107,6 +94,20 @@ export function Listed(props: { place: Place; category: string; words?: string }
       </RecordReady>
       {isLong ? <Newest input={{ ...input, count: LISTED }} base={place.base} /> : null}
     </div>
+  );
+}
+
+/** An empty list. It says that there is nothing only when nothing can have been missed. */
+function NothingFound({ chart, place, isSearch }: { chart: Chart; place: Place; isSearch: boolean }) {
+  if (!chart.isComplete) return <Empty title={t('record.list.unknown')} />;
+  const none = isSearch ? 'record.list.no-words' : 'record.list.empty';
+  return (
+    <>
+      <Empty title={t(place.reader === 'colleague' ? 'record.list.unshared' : none)}>
+        {isSearch ? <p>{t('record.list.no-words.text')}</p> : null}
+      </Empty>
+      <ProofLine {...chart.proof} />
+    </>
   );
 }
 

@@ -17,12 +17,13 @@ const ORDER = ['85354-9', '8867-4', '9279-1', '2708-6', '8310-5', '29463-7'];
 const placeOf = ({ code }: VitalView): number => (ORDER.includes(code) ? ORDER.indexOf(code) : ORDER.length);
 
 /** `base`: where the series are. */
-export function Vitals({ vitals, base }: { vitals: readonly VitalView[]; base: string }) {
+export function Vitals(props: { vitals: readonly VitalView[]; base: string; isComplete: boolean }) {
+  const { vitals, base, isComplete } = props;
   return (
     <section aria-labelledby="vitals-title" class="stack">
       <h2 id="vitals-title">{t('record.latest')}</h2>
       {vitals.length === 0 ? (
-        <Empty title={t('record.latest.empty')}>
+        <Empty title={t(isComplete ? 'record.latest.empty' : 'record.list.unknown')}>
           <p>{t('record.latest.empty.text')}</p>
           {base === '/patient' ? <Link to="/patient/add">{t('patient.home.add')}</Link> : null}
         </Empty>

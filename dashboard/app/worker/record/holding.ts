@@ -9,8 +9,8 @@ import { ownerByAccount } from './owner.ts';
 import type { ProofView } from './proof.ts';
 import { groundOf, resourceIn } from './read.ts';
 
-/** Why a list may be silent although there is something: not shared with the reader, it did not come, or it is on its way. */
-export type Gap = 'unshared' | 'unread' | 'coming';
+/** Why a list may be silent although there is something: not shared with the reader, out of reach of her keys, it did not come, or it is on its way. */
+export type Gap = 'unshared' | 'incomplete' | 'unread' | 'coming';
 
 /** What every page of a record shows above it. */
 export interface BannerView extends Banner {
@@ -63,7 +63,7 @@ export async function holdsFor(self: Self): Promise<HoldsView> {
     const ground = groundOf(records, await ownerOf(self, records));
     // A share never reaches over a whole life: that it holds nothing does not say that there is nothing.
     const gap = self.share === undefined ? null : 'unshared';
-    const { banner, sections } = holdsIn(ground, records, isComplete ? gap : 'unread');
+    const { banner, sections } = holdsIn(ground, records, isComplete ? gap : 'incomplete');
     return { banner: self.share?.named(banner) ?? banner, sections, proof };
   } catch (error) {
     if (!(error instanceof ClientError) || self.options.signal.aborted) throw error;

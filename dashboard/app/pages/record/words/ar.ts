@@ -22,6 +22,7 @@ export const words: Translation<typeof en> = {
   'record.list.no-words': 'لا مدخل فيه هذه الكلمات',
   'record.list.no-words.text': 'قد يرد الدواء أو النتيجة باسم آخر. انظر الملخص أيضا.',
   'record.list.empty': 'لا شيء من هذا النوع في السجل',
+  'record.list.unknown': 'لم يُعثر على شيء، لكن قد تكون بعض السجلات ناقصة',
   'record.list.list': 'السجلات، الأحدث أولا',
   'record.list.by': 'المصدر: {name}',
   'record.list.by.me': 'أضفته أنت',

@@ -14,6 +14,7 @@ export const words = {
   'record.list.no-words.text':
     'A medicine or a finding may stand under another name. Look at the summary as well.',
   'record.list.empty': 'Nothing of this kind is in the record',
+  'record.list.unknown': 'Nothing was found, but some records may be missing',
   'record.list.list': 'Records, newest first',
   'record.list.by': 'by {name}',
   'record.list.by.me': 'added by you',

@@ -1,0 +1,76 @@
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { shareWithBob, writeUnderLostKey } from '../client/gaps.ts';
+import { callerOf, openDoor, recordOf, refusal, resourcesOf, routerOf } from './door.ts';
+import type { Answer, Door } from './door.ts';
+
+const allergy = (text: string) =>
+  recordOf({ resourceType: 'AllergyIntolerance', code: { text }, recordedDate: '2026-11-02' });
+const tagsOf = ({ body }: Answer) => body.meta.tag?.map(({ code }) => code);
+const warningsOf = (answer: Answer) =>
+  resourcesOf(answer).filter(({ resourceType }) => resourceType === 'OperationOutcome');
+
+/** The lines of the files that the manifest of a bulk export lists under `error`. */
+async function exportErrors(door: Door): Promise<unknown[]> {
+  const headers = { prefer: 'respond-async' };
+  const begun = await door.call('GET', 'Patient/$export?_type=AllergyIntolerance', { headers });
+  const manifest = await vi.waitFor(async () => {
+    const answer = await door.call('GET', begun.headers['content-location']!);
+    expect(answer.status).toBe(200);
+    return JSON.parse(answer.text) as { output: { type: string }[]; error: { url: string }[] };
+  }, 30_000);
+  expect(manifest.output.map(({ type }) => type)).toEqual(['AllergyIntolerance']);
+  const files = await Promise.all(manifest.error.map(({ url }) => door.call('GET', url)));
+  return files.map(({ text }): unknown => JSON.parse(text));
+}
+
+let whole: Door;
+let lacking: Door;
+beforeAll(async () => {
+  [whole, lacking] = [await openDoor([allergy('Latex')]), await openDoor([allergy('Latex')])];
+  // The server has already answered once, and must not repeat that answer.
+  await lacking.call('GET', 'AllergyIntolerance');
+  await writeUnderLostKey(lacking, allergy('Penicillin'));
+});
+
+describe('a record with entries that the server has no keys for', () => {
+  it.each([
+    'AllergyIntolerance?patient=ID',
+    'AllergyIntolerance?_summary=count',
+    'Condition?patient=ID',
+    'Observation/$lastn?patient=ID',
+    'Patient/ID/$everything',
+  ])('is tagged incomplete and carries a warning: %s', async (path) => {
+    const get = (door: Door) => door.call('GET', path.replace('ID', door.patient));
+    const [control, answer] = [await get(whole), await get(lacking)];
+    expect([tagsOf(control), warningsOf(control)]).toEqual([['complete'], []]);
+    expect(tagsOf(answer)).toEqual(['incomplete']);
+    expect(warningsOf(answer)).toMatchObject([{ issue: [{ severity: 'warning' }] }]);
+  });
+
+  it('has a history that is tagged incomplete', async () => {
+    expect(tagsOf(await whole.call('GET', '_history'))).toEqual(['complete']);
+    expect(tagsOf(await lacking.call('GET', '_history'))).toEqual(['incomplete']);
+  });
+
+  it('has no $summary', async () => {
+    expect((await whole.call('GET', `Patient/${whole.patient}/$summary`)).status).toBe(200);
+    expect((await refusal(lacking.call('GET', `Patient/${lacking.patient}/$summary`))).status).toBe(409);
+  });
+
+  it('is named in an error file of a bulk export', async () => {
+    expect(await exportErrors(whole)).toEqual([]);
+    expect(await exportErrors(lacking)).toMatchObject([
+      { issue: [{ code: 'incomplete', diagnostics: expect.stringContaining(lacking.patient) as string }] },
+    ]);
+  });
+});
+
+describe('a record that is only shared with the account', () => {
+  it('is not served, so a share cannot pass for a whole record', async () => {
+    await shareWithBob(whole, ['allergy'], '2026-11');
+    const call = callerOf(routerOf(whole.bob));
+    expect((await refusal(call('GET', `Patient/${whole.patient}/$everything`))).status).toBe(404);
+    const found = await call('GET', `AllergyIntolerance?patient=${whole.patient}`);
+    expect([found.body.total, tagsOf(found)]).toEqual([0, undefined]);
+  });
+});
