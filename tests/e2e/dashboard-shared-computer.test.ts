@@ -17,6 +17,12 @@ let token: string;
 const signOutButton = (page: Page) => page.getByRole('button', { name: say('shell.sign-out') });
 const keptAccount = (page: Page) => page.evaluate(() => localStorage.getItem('phr-session'));
 
+/** Leaves the page first: the simulated outage ends while a tab closes, and the page would use that moment. */
+async function closeOffline(page: Page): Promise<void> {
+  await page.goto('about:blank');
+  await page.close();
+}
+
 /** Asks the node with the session that the browser had, as somebody who copied its cookie would. */
 const statusOfSession = async (): Promise<number> => {
   const headers = { authorization: `Bearer ${token}` };
@@ -48,11 +54,11 @@ describe('at a shared computer', () => {
   it('a sign-out without a network closes every tab, and the next page ends the session', async () => {
     await context.setOffline(true);
     await signOutButton(first).click();
-    await first.close();
+    await closeOffline(first);
     await second.waitForURL((url) => url.pathname === '/');
     await signOutButton(second).waitFor({ state: 'detached' });
     expect(await keptAccount(second)).toBeNull();
-    await second.close();
+    await closeOffline(second);
     expect(await statusOfSession()).toBe(200);
     await context.setOffline(false);
     await (await context.newPage()).goto('/');

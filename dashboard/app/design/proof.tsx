@@ -12,7 +12,7 @@ interface Proof {
 export function GapNotice({ proof }: { proof: Proof | null }) {
   if (proof?.gap === undefined) return null;
   return (
-    <Notice tone="wait" title={t('design.gap')}>
+    <Notice tone="busy" title={t('design.gap')}>
       <p>{t(`design.gap.${proof.gap}`)}</p>
     </Notice>
   );

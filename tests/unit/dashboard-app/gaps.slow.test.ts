@@ -68,6 +68,18 @@ describe('the pages of a record', () => {
     });
   });
 
+  it('warn of an outdated share on the first page, although it covers nothing of that page', async () => {
+    const { clinic, patient } = await withPulse();
+    const study = prepared({ resourceType: 'ImagingStudy', status: 'available', started: NOW });
+    await clinic.maria.records.upload({ patient, records: [study] });
+    const grant = await shareWithBob(clinic, ['imaging'], MONTH);
+    const [bob, whose] = [contextOf(clinic.bob, 'doctor'), { patient: '', grant: toHex(grant) }];
+    expect((await told(bob, whose)).gaps).toEqual([undefined]);
+    await clinic.maria.care.startGeneration(patient);
+    await clinic.maria.records.upload({ patient, records: [study] });
+    expect(await told(bob, whose)).toMatchObject({ gaps: ['share-outdated'], isComplete: false });
+  });
+
   it('say "not shared" rather than "none" of what lies outside a share', async () => {
     const { clinic, patient } = await withPulse();
     await clinic.maria.records.upload({ patient, records: [PENICILLIN] });

@@ -153,7 +153,7 @@ function WorkList({ work }: { work: readonly WorkLine[] }) {
             ) : (
               <>
                 {fresh === 0 ? null : t('doctor.home.fresh', { count: fresh })}
-                {isIncomplete ? <Tag tone="wait">{t('design.gap')}</Tag> : null}
+                {isIncomplete ? <Tag tone="busy">{t('design.gap')}</Tag> : null}
                 <div class="soft small">{categoryNames(categories)}</div>
               </>
             ),

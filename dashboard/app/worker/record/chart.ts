@@ -87,12 +87,12 @@ export async function hitsOf({ client, patient, share, options }: Self, init: Ch
       client.records.search({ ...init, patient, categories, keywords }, options));
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
+    // The page of a share says what it covers, but must still learn whether the share is outdated.
+    if (share !== undefined)
+      return { ...(await share.search({ keywords: ['*'], isByPeople: true }, options)), hits: [] };
+    // Anybody else lacks the keys, and knows nothing of what is there.
     const { height } = await client.head(options);
-    const nothing = { hits: [], height, matched: 'device' } as const;
-    // The page of a share says what it covers. Anybody else lacks the keys, and knows nothing of what is there.
-    return share === undefined
-      ? { ...nothing, complete: false, gap: 'keys-missing' }
-      : { ...nothing, complete: true };
+    return { hits: [], height, matched: 'device', complete: false, gap: 'keys-missing' };
   }
 }
 

@@ -36,9 +36,9 @@ export const words = {
   'sharing.new.until.hint': 'At most a year. It ends by itself then.',
   'sharing.new.until.wrong': 'Choose a day from tomorrow on, within a year',
   'sharing.new.later.label': 'New records',
-  'sharing.new.later': 'Include new records until it ends',
+  'sharing.new.later': 'Include new records until the share ends',
   'sharing.new.later.hint':
-    'This works even if you do not sign in. Records that are imported later with an earlier date are not included.',
+    'New records can be shared as they arrive, even if you do not sign in. Records that are imported later and dated before the months you chose are not included.',
   'sharing.later.yes': 'Included until the share ends',
   'sharing.later.no': 'Not kept up to date; records added in the shared months may still appear',
   'sharing.new.message': 'Message',
