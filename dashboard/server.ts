@@ -354,8 +354,8 @@ class Core {
     const live = this.#sessions.use(presented.token);
     if (live === undefined) return stranger;
     const account = this.#options.services.account(fromHex(live.account));
-    if (account === undefined || !isHeldBy(account, live.signKey)) {
-      this.#sessions.endUnless((id, signKey) => id !== live.account || this.#mayHold(id, signKey));
+    if (account === undefined || !isHeldBy(account, live.binding)) {
+      this.#sessions.endUnless((id, binding) => id !== live.account || this.#mayHold(id, binding));
       return stranger;
     }
     const { token } = presented;
@@ -370,12 +370,12 @@ class Core {
   }
 
   #endSessions(): void {
-    this.#sessions.endUnless((id, signKey) => this.#mayHold(id, signKey));
+    this.#sessions.endUnless((id, binding) => this.#mayHold(id, binding));
   }
 
-  #mayHold(id: string, signKey: string): boolean {
+  #mayHold(id: string, binding: string): boolean {
     const account = this.#options.services.account(fromHex(id));
-    return account !== undefined && isHeldBy(account, signKey);
+    return account !== undefined && isHeldBy(account, binding);
   }
 
   #servePage(ctx: Context): void {

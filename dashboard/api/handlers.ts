@@ -19,7 +19,7 @@ import { ServiceError } from '#node/services';
 import type { CertifiedHead, Conversions, DirectoryAnswer, NodeServices } from '#node/services';
 import { mailHandlers } from '../mail/handlers.ts';
 import type { Mailing } from '../mail/mailing.ts';
-import { mayHoldSession } from '../security/authorize.ts';
+import { bindingOf, mayHoldSession } from '../security/authorize.ts';
 import { LEAVING, sessionCookie } from '../security/sessions.ts';
 import { HttpError } from './errors.ts';
 import { bytesOf, done, json } from './call.ts';
@@ -128,12 +128,15 @@ function sessionHandlers({
       if (!verifyTagged(backend, DOMAIN.session, message, signature, account.signPublicKey)) {
         throw new ServiceError('unauthorized');
       }
-      const redemption = challenges.redeem(person, challenge, account.state === 'active');
+      const isApproved = account.state === 'active' || account.state === 'suspended';
+      const redemption = challenges.redeem(person, challenge, isApproved);
       if (redemption === 'full') throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
       if (redemption === 'invalid') throw new ServiceError('unauthorized');
-      if (!mayHoldSession(account)) throw new ServiceError('forbidden', { state: account.state });
+      const isShutOut = account.state === 'suspended' && body.toObject !== true;
+      if (isShutOut || !mayHoldSession(account))
+        throw new ServiceError('forbidden', { state: account.state });
       const tentative = account.state === 'pending';
-      const opened = sessions.open(person, account.signPublicKey, tentative, agentWords(agent), !fromBrowser);
+      const opened = sessions.open(person, bindingOf(account), tentative, agentWords(agent), !fromBrowser);
       if (opened === undefined) throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
       // The session that it came with is over: nobody goes on with a token from before the sign-in.
       if (presented !== undefined) sessions.replace(presented, opened.token);

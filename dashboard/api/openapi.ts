@@ -14,7 +14,8 @@ import type { Route } from './schemas.ts';
 const ACCESS_TEXTS: Record<Route['access'], string> = {
   public: 'Anybody.',
   'register-or-session':
-    'A person.register transaction without a session; any other from the session of its sender.',
+    'A person.register transaction without a session; any other from the session of its sender. A suspended account can only object.',
+  'any-session': 'A session of a pending, active or suspended account.',
   session: 'A session of a pending or active account.',
   active: 'A session of an active account.',
 };

@@ -121,12 +121,14 @@ export class MailBook {
   /** Counts for those who want to hear of it, and notes how far that has come: both or neither. */
   count(
     height: number,
-    found: readonly { topic: MailTopic; people: readonly Uint8Array[]; isForOffice: boolean }[],
+    found: readonly { topic: MailTopic | 'alert'; people: readonly Uint8Array[]; isForOffice: boolean }[],
   ): void {
     this.#database.exec('BEGIN IMMEDIATE');
     for (const { topic, people, isForOffice } of found) {
-      const column = topic === 'emergency' ? 'urgent' : 'news';
-      const one = `UPDATE mail SET ${column} = ${column} + 1 WHERE topics & ${bitsOf([topic])} != 0`;
+      const column = topic === 'emergency' || topic === 'alert' ? 'urgent' : 'news';
+      // Silence counts as consent, so an alert goes to every address, whatever topics were chosen.
+      const isWanted = topic === 'alert' ? 'TRUE' : `topics & ${bitsOf([topic])} != 0`;
+      const one = `UPDATE mail SET ${column} = ${column} + 1 WHERE ${isWanted}`;
       for (const person of people) this.#database.prepare(`${one} AND person = ?`).run(person);
       if (isForOffice) this.#database.prepare(`${one} AND office = 1`).run();
     }

@@ -1,5 +1,4 @@
 import { equalBytes, toHex } from '#crypto';
-import type { MailTopic } from '#node/client';
 import type { Account, Concern, NodeServices } from '#node/services';
 import { describeFailure } from '../api/errors.ts';
 import type { Clock, Logger } from '../options.ts';
@@ -165,7 +164,7 @@ export class Mailing {
     for (const { kind, people } of found)
       if (kind === 'gone') for (const person of people) this.forget(person);
     const told = found.flatMap(({ kind, people, isForOffice = false }) =>
-      kind === 'gone' ? [] : [{ topic: kind satisfies MailTopic, people, isForOffice }],
+      kind === 'gone' ? [] : [{ topic: kind, people, isForOffice }],
     );
     if (told.length > 0 || this.#height - this.#noted >= NOTED_EACH) this.#note(told);
     if (told.length > 0 && !this.#isPaused) this.#sendAfter(0);

@@ -1,4 +1,4 @@
-import { equalBytes, toHex } from '#crypto';
+import { concatBytes, equalBytes, toHex } from '#crypto';
 import type { ROUTES } from '#node/client';
 import type { Account, Facts } from '#node/services';
 
@@ -20,23 +20,31 @@ export type Decision =
 /** The one kind that an id sends which the ledger does not know yet. */
 export const REGISTER_KIND = 'person.register';
 
+/** The kinds that the ledger takes from a suspended sender. */
+const OBJECTIONS: ReadonlySet<string> = new Set(['erasure.cancel', 'guardianship.end', 'recovery.veto']);
+
+const forbidden = ({ state }: Account): Decision => ({ allowed: false, code: 'forbidden', facts: { state } });
+
 /**
  * The one place that decides. Nothing is allowed unless a rule says so.
  *
  * A waiting (pending) account keeps its session, because it has to read its own state; it may send transactions,
- * and it is the ledger that refuses them. What touches records wants an active account.
+ * and it is the ledger that refuses them. What touches records wants an active account. A suspended account may be in
+ * a thief's hands, or silenced on purpose: it can read the ledger and send objections, and nothing else.
  */
 export function authorize(actor: Actor, action: Action): Decision {
   switch (action.access) {
     case 'public':
       return { allowed: true, by: 'public' };
-    case 'session':
+    case 'any-session':
       return withSession(actor, () => ({ allowed: true, by: 'own session' }));
+    case 'session':
+      return withSession(actor, (account) =>
+        account.state === 'suspended' ? forbidden(account) : { allowed: true, by: 'own session' },
+      );
     case 'active':
       return withSession(actor, (account) =>
-        account.state === 'active'
-          ? { allowed: true, by: 'active account' }
-          : { allowed: false, code: 'forbidden', facts: { state: account.state } },
+        account.state === 'active' ? { allowed: true, by: 'active account' } : forbidden(account),
       );
     case 'register-or-session':
       return mayTransact(actor, action.transaction);
@@ -47,12 +55,15 @@ export function authorize(actor: Actor, action: Action): Decision {
 
 /** States in which an account can hold a session. */
 export function mayHoldSession(account: Account): boolean {
-  return account.state === 'active' || account.state === 'pending';
+  return account.state === 'active' || account.state === 'pending' || account.state === 'suspended';
 }
 
-/** After a change of keys the former key's sessions are over, whoever holds it. */
-export const isHeldBy = (account: Account, signKey: string): boolean =>
-  mayHoldSession(account) && toHex(account.signPublicKey) === signKey;
+/** What a session is bound to: it ends when the account's key changes, and when a suspension begins or ends. */
+export const bindingOf = ({ signPublicKey, state }: Account): Uint8Array =>
+  concatBytes(signPublicKey, Uint8Array.of(Number(state === 'suspended')));
+
+export const isHeldBy = (account: Account, binding: string): boolean =>
+  mayHoldSession(account) && toHex(bindingOf(account)) === binding;
 
 function withSession(actor: Actor, decide: (account: Account) => Decision): Decision {
   if (actor.kind !== 'account' || !mayHoldSession(actor.account)) {
@@ -68,9 +79,10 @@ function mayTransact(actor: Actor, transaction: Action['transaction']): Decision
       ? { allowed: true, by: 'registration' }
       : { allowed: false, code: 'unauthorized', facts: {} };
   }
-  return withSession(actor, (account) =>
-    equalBytes(account.id, transaction.sender)
+  return withSession(actor, (account) => {
+    if (account.state === 'suspended' && !OBJECTIONS.has(transaction.kind)) return forbidden(account);
+    return equalBytes(account.id, transaction.sender)
       ? { allowed: true, by: 'own transaction' }
-      : { allowed: false, code: 'forbidden', facts: { sender: 'another account' } },
-  );
+      : { allowed: false, code: 'forbidden', facts: { sender: 'another account' } };
+  });
 }

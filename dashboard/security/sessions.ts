@@ -18,8 +18,8 @@ interface Session {
   id: string;
   agent: AgentWords;
   account: string;
-  /** The signing key (lowercase hex) that opened it: a session is worth no more than its key. */
-  signKey: string;
+  /** See `bindingOf`; in hex. */
+  binding: string;
   openedAtMs: number;
   usedAtMs: number;
   /** Opened by an account that nobody has approved yet; these give way first. */
@@ -61,7 +61,7 @@ export class Sessions {
   /** Opens a session; undefined when the table is full of sessions of approved accounts. */
   open(
     account: Uint8Array,
-    signKey: Uint8Array,
+    binding: Uint8Array,
     tentative: boolean,
     agent: AgentWords = UNKNOWN_AGENT,
     isProgram = false,
@@ -78,7 +78,7 @@ export class Sessions {
       id,
       agent,
       account: key,
-      signKey: toHex(signKey),
+      binding: toHex(binding),
       openedAtMs: nowMs,
       usedAtMs: nowMs,
       tentative,
@@ -91,7 +91,7 @@ export class Sessions {
   }
 
   /** The account, the key that opened it (both lowercase hex) and the id of a live session, whose idle time starts anew. */
-  use(token: string): Pick<Session, 'account' | 'signKey' | 'id'> | undefined {
+  use(token: string): Pick<Session, 'account' | 'binding' | 'id'> | undefined {
     const hash = hashOf(token);
     const session = hash === undefined ? undefined : this.#byHash.get(hash);
     if (hash === undefined || session === undefined) return undefined;
@@ -173,9 +173,9 @@ export class Sessions {
   }
 
   /** Ends the sessions of accounts (lowercase hex) that may hold none any more, under the key that opened them. */
-  endUnless(mayHoldSession: (account: string, signKey: string) => boolean): void {
+  endUnless(mayHoldSession: (account: string, binding: string) => boolean): void {
     for (const [hash, session] of this.#byHash) {
-      if (!mayHoldSession(session.account, session.signKey)) this.#remove(hash, session, true);
+      if (!mayHoldSession(session.account, session.binding)) this.#remove(hash, session, true);
     }
   }
 

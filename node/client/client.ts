@@ -24,6 +24,7 @@ import { Consortium } from './institutions/consortium.ts';
 import { Emergencies } from './emergency/emergency.ts';
 import { EmergencyUpkeep } from './emergency/emergency-upkeep.ts';
 import { Erasure } from './records/erasure.ts';
+import type { SignInOptions } from './wire/session.ts';
 import { Files } from './records/files.ts';
 import { Guardians } from './sharing/guardians.ts';
 import { Identities } from './account/identity.ts';
@@ -58,7 +59,7 @@ export interface PhrClient {
   status(options?: CallOptions): Promise<NodeStatus>;
   /** The newest head that the node shows, verified. */
   head(options?: CallOptions): Promise<Header>;
-  signIn(options?: CallOptions): Promise<{ expiresAtMs: number }>;
+  signIn(options?: SignInOptions): Promise<{ expiresAtMs: number }>;
   signOut(options?: CallOptions): Promise<void>;
   /** State keys (`stateKeys` of #consensus/ledger) with proven values or proven absences. */
   read(keys: readonly Uint8Array[], options?: CallOptions): Promise<ProvenValues>;

@@ -1,14 +1,21 @@
 import { equalBytes, toHex } from '#crypto';
 import { decodeBlock } from '#consensus';
-import { readCustodians, readGuardians, readPerson } from '#consensus/ledger';
+import {
+  objectorsOf,
+  readCustodians,
+  readGuardians,
+  readPerson,
+  readRecoveryDispute,
+} from '#consensus/ledger';
 import type { DecodedTransaction, Get } from '#consensus/ledger';
 
 /**
  * What a committed transaction is to people, as far as the ledger says it: an emergency access, something that waits for
- * their word, something new to read. `gone`: their account here has ended.
+ * their word, something new to read. `alert`: a step towards taking over or erasing an account, to which they can
+ * object. `gone`: their account here has ended.
  */
 export interface Concern {
-  readonly kind: 'emergency' | 'request' | 'news' | 'gone';
+  readonly kind: 'emergency' | 'alert' | 'request' | 'news' | 'gone';
   readonly people: readonly Uint8Array[];
   /** And the administrators of this node's institution. */
   readonly isForOffice?: boolean;
@@ -26,7 +33,10 @@ export function concernsIn(block: Uint8Array, init: ConcernsInit): Concern[] {
   return transactions.flatMap((wire) => {
     const { transaction } = init.decode(wire);
     const { sender } = transaction;
-    const found = concernOf(transaction, circleOf(init, header.time));
+    const subject = alertAbout(transaction, init.get);
+    const found: Concern | undefined = subject
+      ? { kind: 'alert', people: objectorsOf(init.get, subject, header.time) }
+      : concernOf(transaction, circleOf(init, header.time));
     if (found === undefined) return [];
     const others = new Map(found.people.map((id) => [toHex(id), id]));
     // Nobody is told of what she did herself.
@@ -34,6 +44,27 @@ export function concernsIn(block: Uint8Array, init: ConcernsInit): Concern[] {
     const people = [...others.values()];
     return people.length > 0 || found.isForOffice === true ? [{ ...found, people }] : [];
   });
+}
+
+/** The person whose objectors must hear of this transaction at once. */
+function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get): Uint8Array | undefined {
+  switch (kind) {
+    case 'guardianship.create':
+    case 'guardianship.confirm':
+    case 'guardianship.accept':
+    case 'erasure.request':
+      return body.patient;
+    case 'person.suspend':
+    case 'recovery.start':
+    case 'recovery.endorse':
+    case 'recovery.finish':
+      return body.person;
+    case 'recovery.veto':
+      // A disputed recovery waits for somebody's decision; a stopped one needs nobody.
+      return readRecoveryDispute(get, body.person) && body.person;
+    default:
+      return undefined;
+  }
 }
 
 /** Who stands around somebody at a time. */

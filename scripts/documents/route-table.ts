@@ -5,6 +5,7 @@ import { cellOf, tableOf } from './markdown.ts';
 const ACCESS: Readonly<Record<(typeof ROUTES)[number]['access'], string>> = {
   public: 'anybody',
   'register-or-session': 'signed in, or registering',
+  'any-session': 'signed in, even while suspended',
   session: 'signed in',
   active: 'signed in, approved',
 };

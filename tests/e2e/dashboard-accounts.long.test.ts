@@ -326,8 +326,9 @@ describe('sessions', () => {
     await lock.getByLabel(say('account.name.label')).fill(NAME);
     await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);
     await lock.getByRole('button', { name: say('shell.locked.action') }).click();
-    await lock.getByText(say('public.closed.suspended.title')).waitFor();
+    await page.getByText(say('alerts.suspended'), { exact: true }).waitFor();
     await administrator.people.reinstate(fromHex(person));
+    await lock.getByLabel(say('account.name.label')).fill(NAME);
     await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);
     await lock.getByRole('button', { name: say('shell.locked.action') }).click();
     await lock.waitFor({ state: 'detached' });

@@ -1,5 +1,6 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { fromHex } from '#crypto';
 import { objections } from './dashboard-world.ts';
 import { idOf, MovedTime } from './journey-clock.ts';
 import { arrive, enter, press } from './journey-steps.ts';
@@ -61,13 +62,16 @@ describe('a guardian', () => {
     await press(second, 'Confirm: KELLER, Pia');
     await press(second.getByRole('dialog'), 'Sign');
     await second.getByText(AGREED).waitFor();
-    await second.getByRole('cell', { name: say('ties.guardian.state.active'), exact: true }).waitFor();
+    await second.getByRole('cell', { name: /^waiting until/ }).waitFor();
     await second.context().close();
   });
 
-  it('opens nothing before the patient has sealed her keys to her', async () => {
+  it('opens nothing before the patient has accepted her', async () => {
     const page = await time.window('north');
     await enter(page, 'pia', 'patient');
+    await activate(page.getByRole('link', { name: say('shell.alerts.open') }));
+    await page.getByText(say('alerts.guardianship.from')).waitFor();
+    expect(await objections(page)).toEqual([]);
     await arrive(page, '/patient/guardians');
     const mine = page.getByRole('region', { name: say('ties.guardian.mine') });
     await mine.getByText('ROTH, Gwen').waitFor();
@@ -81,7 +85,8 @@ describe('a guardian', () => {
     await wards.getByText(say('ties.guardian.ward.keys')).waitFor();
     expect(await wards.getByRole('link', { name: say('patient.home.records') }).count()).toBe(0);
 
-    await press(page, say('ties.guardian.seal'));
+    await press(page, `${say('alerts.accept-guardian')}: ROTH, Gwen`);
+    await press(page.getByRole('dialog'), say('alerts.accept-guardian.action'));
     await page.getByText(AGREED).waitFor();
     await arrive(hers, '/patient');
     await arrive(hers, '/patient/guardians');
@@ -109,6 +114,26 @@ describe('a guardian', () => {
     await hers.getByText(AGREED).waitFor();
     await arrive(hers, `/patient/wards/${ward}`);
     await hers.getByText(say('ties.guardian.ward.not')).waitFor();
+    expect(time.complaints).toEqual([]);
+  });
+
+  it('is rejected by a patient who was suspended to silence her', async () => {
+    const [first, second] = time.nodes.administrators('north');
+    const [patient, guardian] = [fromHex(ward), time.nodes.person('gwen').id];
+    await first.guardians.propose({ patient, guardian, untilMs: time.nodes.clock.now() + 30 * 86_400_000 });
+    await second.guardians.confirm(patient, guardian);
+    await first.people.suspend(patient);
+    const page = await time.window('north');
+    await enter(page, 'pia', 'patient');
+    await page.getByText(say('alerts.suspended'), { exact: true }).waitFor();
+    await page.reload();
+    await page.getByText(say('alerts.guardianship.from')).waitFor();
+    expect(await objections(page)).toEqual([]);
+    expect(await page.getByRole('button', { name: say('alerts.accept-guardian') }).count()).toBe(0);
+    await activate(page.getByRole('button', { name: say('alerts.end-guardian') }));
+    await press(page.getByRole('dialog'), say('alerts.end-guardian.action'));
+    await page.getByText(say('alerts.none')).waitFor();
+    await expect.poll(() => first.guardians.of(patient)).toMatchObject([{ status: 'ended' }]);
     expect(time.complaints).toEqual([]);
   });
 });

@@ -122,10 +122,12 @@ describe('a lost phone', () => {
     const page = await time.window('north');
     await enter(page, 'maria', 'patient', NEW_PASSPHRASE);
     await startAt(first, await askForNewKeys());
-    await page.getByText(say('account.taken.title')).waitFor();
+    await activate(page.getByRole('link', { name: say('shell.alerts.open') }));
+    await page.getByText(say('alerts.recovery.own')).waitFor();
     expect(await objections(page)).toEqual([]);
-    await press(page, say('account.taken.stop'));
-    await page.getByText(say('account.taken.stopped')).waitFor();
+    await activate(page.getByRole('button', { name: say('alerts.stop-recovery') }));
+    await press(page.getByRole('dialog'), say('alerts.stop-recovery.action'));
+    await page.getByText(say('alerts.none')).waitFor();
     await page.context().close();
     await arrive(of(first), '/administrator');
     await arrive(of(first), '/administrator/recovery');
@@ -198,6 +200,7 @@ describe('a lost phone', () => {
     await page.getByText(say('doctor.seal.title', { name: 'KELLER, Maria' })).waitFor();
     expect(await objections(page)).toEqual([]);
     await press(page, say('doctor.seal.action'));
+    await press(page.getByRole('dialog'), say('doctor.seal.confirm'));
     await page.getByText('has new keys and can not open').waitFor({ state: 'detached' });
 
     await press(of(owner), 'Look whether it was done');

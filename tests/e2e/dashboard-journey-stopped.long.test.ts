@@ -117,18 +117,18 @@ describe('a network that stops while a form is filled', () => {
 });
 
 describe('a doctor who is suspended', () => {
-  it('has a dead tab within a block: blurred, unreachable, and it does not open again', async () => {
+  it('has a dead tab within a block: blurred, unreachable, and it opens again only for objections', async () => {
     const { height } = await (await administrator()).people.suspend(fromHex(doctor), 'Checking a report.');
     const lock = alice.getByRole('dialog', { name: say('shell.locked.title') });
     await lock.waitFor();
+    await reading.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();
     // The block that says so is the newest that this page has heard of, or one that came while it locked.
     expect(await alice.locator('.app').getAttribute('inert')).not.toBeNull();
     expect(height).toBeGreaterThan(0);
     await type(lock.getByLabel(say('public.sign-in.name')), 'alice');
     await type(lock.getByLabel(say('public.sign-in.passphrase')), PASSPHRASE);
     await press(lock, say('shell.locked.action'));
-    await lock.getByText(say('public.closed.suspended.title')).waitFor();
-    await reading.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();
+    await alice.getByText(say('alerts.suspended'), { exact: true }).waitFor();
     expect(world.complaints).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { Failure, Loading } from '../design/index.ts';
 import { NotFound, NotYours, SignInFirst } from '../shell/doors.tsx';
 import { connection, heardAtMs } from '../state/network.ts';
 import { session } from '../state/session.ts';
-import { waitingCount } from '../state/waiting.ts';
+import { ALERTS_PATH, waitingCount } from '../state/waiting.ts';
 import { CallError } from '../worker/call-error.ts';
 import { language, t } from '../words/translate.ts';
 import { ALL_ROUTES } from './all-routes.ts';
@@ -20,7 +20,9 @@ interface Shown {
 
 /** The page of the present path, for who may see it. */
 export function RouterView() {
-  const match = matchRoute(path.value, ALL_ROUTES);
+  const now = session.value;
+  const isSuspended = now.kind === 'signed-in' && now.person.state === 'suspended';
+  const match = matchRoute(isSuspended ? ALERTS_PATH : path.value, ALL_ROUTES);
   const door = match === undefined ? 'open' : doorOf(match.route);
   const loaded = useLoaded(door === 'open' ? match?.route : undefined);
   const { key } = useArrival(match !== undefined && loaded.kind === 'shown' && loaded.route === match.route);

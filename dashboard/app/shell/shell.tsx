@@ -4,6 +4,7 @@ import { followNetwork, refollowNetwork } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { call, isAsking } from '../worker/call.ts';
 import { t } from '../words/translate.ts';
+import { AlertBanner } from './alert-banner.tsx';
 import { Away } from './away.tsx';
 import { Footer } from './footer.tsx';
 import { watchIdleness } from './idle.ts';
@@ -12,7 +13,6 @@ import { Masthead } from './masthead.tsx';
 import { Navigation } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
 import { PendingLines } from './pending-lines.tsx';
-import { RecoveryWarning } from './recovery-warning.tsx';
 import { DraftsQuestion } from './sign-out.tsx';
 import { watchPrinting } from './print-report.ts';
 import { followWaiting } from '../state/follow-waiting.ts';
@@ -70,6 +70,7 @@ export function Shell() {
   }, [person]);
   const isLocked = now.kind === 'locked';
   const isActive = now.kind === 'signed-in' && now.person.state === 'active';
+  const hasMenu = now.kind === 'signed-in' && now.person.state !== 'suspended';
   return (
     <>
       <a class="skip" href="#content">
@@ -78,10 +79,10 @@ export function Shell() {
       <div class={isLocked ? 'app is-locked' : 'app'} inert={isLocked}>
         <Masthead />
         <NetworkBanner />
-        <div class={role === undefined ? 'frame' : 'frame has-menu'}>
-          {role === undefined ? null : <Navigation role={role} isActive={isActive} />}
+        <div class={hasMenu ? 'frame has-menu' : 'frame'}>
+          {hasMenu ? <Navigation role={now.person.role} isActive={isActive} /> : null}
           <main id="content" tabIndex={-1}>
-            {role !== undefined && isActive ? <RecoveryWarning key={person} person={now.person.id} /> : null}
+            {isActive ? <AlertBanner /> : null}
             {(role === 'doctor' || role === 'patient') && isActive ? <PendingLines key={person} /> : null}
             <Away />
             {/* What a closed account had on its page goes with it; a lock alone leaves the work where it was. */}

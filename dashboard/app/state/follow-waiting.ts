@@ -1,7 +1,7 @@
 import { call } from '../worker/call.ts';
 import { advised, blocks } from './network.ts';
 import { session } from './session.ts';
-import { news, NOTIFY, waiting } from './waiting.ts';
+import { ALERTS_PATH, news, NOTIFY, waiting } from './waiting.ts';
 import { notify } from './notify.ts';
 
 /** Blocks that come together are looked at together. */
@@ -16,12 +16,17 @@ export async function count(): Promise<void> {
   const now = session.peek();
   if (now.kind !== 'signed-in' || now.person.state !== 'active') return;
   const { role } = now.person;
-  if (role === 'researcher') return;
   // Nobody looks, and nobody wants to be told.
   if (document.hidden && localStorage.getItem(NOTIFY) !== 'on') return;
   const turn = (begun += 1);
-  const found = await call(`${role}.waiting`, undefined).catch(() => undefined);
-  if (found === undefined || session.peek() !== now || turn < taken) return;
+  // Each count can fail alone, and then keeps its last value: a record that does not open must not hide an alert.
+  const [tasks, alerts] = await Promise.all([
+    role === 'researcher' ? {} : call(`${role}.waiting`, undefined).catch(() => undefined),
+    call('account.alert-count', undefined).catch(() => undefined),
+  ]);
+  if ((tasks === undefined && !alerts) || session.peek() !== now || turn < taken) return;
+  const last = person === now.person.id ? waiting.peek() : {};
+  const found = { ...(tasks ?? last), [ALERTS_PATH]: alerts ?? last[ALERTS_PATH] ?? 0 };
   taken = turn;
   const [before, isFirst] = [waiting.peek(), person !== now.person.id];
   person = now.person.id;

@@ -20,7 +20,7 @@ type Settled<T> = { kind: 'ready'; value: T; isPart?: true } | { kind: 'failed';
 const NEWS = /home|requests|doctors|queue|emergenc|contact|shared$|\.patients|\.guardians/;
 
 /** What is asked again when something was written. */
-const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|recovery-now/;
+const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|\.alerts/;
 
 /** What a call fails with while the window is locked, or when its session has just ended. */
 const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthorized']);

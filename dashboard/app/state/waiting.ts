@@ -13,3 +13,6 @@ export const news = signal(0);
 
 /** Where this browser keeps whether the person wants to be told. */
 export const NOTIFY = 'phr-notify';
+
+/** The page of recoveries, guardianships and erasures to which the user can object. */
+export const ALERTS_PATH = '/account/alerts';

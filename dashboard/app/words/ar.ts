@@ -7,6 +7,8 @@ export const words: Translation<typeof en> = {
   'shell.skip': 'انتقل إلى المحتوى',
   'shell.menu': 'القائمة',
   'shell.sections': 'الأقسام',
+  'shell.alerts': 'عاجل: قد ينتقل حساب أو سجل إلى يد أخرى أو يُمحى',
+  'shell.alerts.open': 'راجع الأمر الآن',
   'shell.waiting': {
     one: 'أمر واحد ينتظر',
     two: 'أمران ينتظران',
@@ -65,7 +67,7 @@ export const words: Translation<typeof en> = {
   'shell.locked.title': 'مقفل',
   'shell.locked.idle': 'لم يستخدم أحد هذه النافذة منذ مدة. ما كتبته ما زال هنا.',
   'shell.locked.ended': 'سُجّل خروجك: بمرور الوقت أو من مؤسستك أو من جهاز آخر.',
-  'shell.locked.closed': 'أُغلق حسابك أو تغيرت مفاتيحه. لم يبق منه شيء في هذه النافذة.',
+  'shell.locked.closed': 'تغيرت حالة حسابك أو مفاتيحه. لم يبق منه شيء في هذه النافذة.',
   'shell.locked.other-person': 'سجّل شخص آخر الدخول في علامة تبويب أخرى من هذا المتصفح.',
   'shell.locked.action': 'فتح القفل',
   'shell.footer.about': 'عن هذا الموقع',

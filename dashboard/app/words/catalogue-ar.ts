@@ -1,3 +1,4 @@
+import { words as alerts } from '../pages/account/alert-words/ar.ts';
 import { words as keys } from '../pages/account/keys-words/ar.ts';
 import { words as ties } from '../pages/account/ties-words/ar.ts';
 import { words as account } from '../pages/account/words/ar.ts';
@@ -26,6 +27,7 @@ export const words: Words = {
   ...base,
   ...ties,
   ...keys,
+  ...alerts,
   ...account,
   ...administrator,
   ...auditor,

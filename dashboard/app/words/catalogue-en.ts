@@ -1,3 +1,4 @@
+import { words as alerts } from '../pages/account/alert-words/en.ts';
 import { words as keys } from '../pages/account/keys-words/en.ts';
 import { words as ties } from '../pages/account/ties-words/en.ts';
 import { words as account } from '../pages/account/words/en.ts';
@@ -22,6 +23,7 @@ export const words = {
   ...base,
   ...ties,
   ...keys,
+  ...alerts,
   ...account,
   ...administrator,
   ...auditor,

@@ -4,6 +4,8 @@ export const words = {
   'shell.skip': 'Skip to the content',
   'shell.menu': 'Menu',
   'shell.sections': 'Sections',
+  'shell.alerts': 'Urgent: an account or record may change hands or be erased',
+  'shell.alerts.open': 'Review it now',
   'shell.waiting': { one: 'one thing waits', other: '{count} things wait' },
   'shell.language': 'Language',
   'shell.language.en': 'English',
@@ -54,7 +56,7 @@ export const words = {
   'shell.locked.idle': 'Nobody used this window for a while. What you typed is still here.',
   'shell.locked.ended': 'You were signed out: by time, by your institution, or from another device.',
   'shell.locked.closed':
-    'Your account was closed, or its keys were changed. Nothing of it is left in this window.',
+    'The status or the keys of your account changed. Nothing of it is left in this window.',
   'shell.locked.other-person': 'Somebody else signed in, in another tab of this browser.',
   'shell.locked.action': 'Unlock',
   'shell.footer.about': 'About this site',

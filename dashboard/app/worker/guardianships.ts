@@ -11,6 +11,8 @@ export interface GuardianshipLine {
   patient: string;
   guardian: string;
   state: GuardianshipState;
+  /** When a guardianship that is `waiting` starts, unless somebody objects. */
+  fromMs: number;
   untilMs: number;
   changedHeight: number;
 }
@@ -22,10 +24,11 @@ export function linesOf(
   nowMs: number,
 ): GuardianshipLine[] {
   return guardianships
-    .map(({ guardian, status, untilMs, changedHeight }) => ({
+    .map(({ guardian, status, fromMs, untilMs, changedHeight }) => ({
       patient: toHex(patient),
       guardian: toHex(guardian),
       state: status !== 'ended' && nowMs >= untilMs ? ('over' as const) : status,
+      fromMs,
       untilMs,
       changedHeight,
     }))

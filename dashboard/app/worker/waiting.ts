@@ -2,7 +2,6 @@ import { toHex } from '#crypto';
 import { homeOf } from './administrator/people.ts';
 import type { WorkerContext } from './context.ts';
 import { EMERGENCIES_LOOKED_AT, emergenciesFor } from './emergencies.ts';
-import { beingRecovered } from './recovering.ts';
 import { openRequests } from './request.ts';
 import { assignmentsOf } from './doctor/ward.ts';
 import { unreadMessages } from './contact/unread.ts';
@@ -25,25 +24,16 @@ export async function countForProfessional(context: WorkerContext): Promise<Reco
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
   const { signedIn, signal } = context;
-  const [requests, unread, shares, recovered] = await Promise.all([
+  const [requests, unread, shares] = await Promise.all([
     openRequests(signedIn().client, { signal }),
     unreadMessages(context),
     underShares(context),
-    recoveredInCare(context),
   ]);
   return {
     ...shares,
-    '/doctor/patients': recovered,
     '/doctor/messages': unread,
     '/doctor/requests': requests,
   };
-}
-
-/** Patients of hers whose account is getting new keys. */
-async function recoveredInCare(context: WorkerContext): Promise<number> {
-  const hers = await assignmentsOf(context);
-  const patients = hers.flatMap(({ status, patient }) => (status === 'active' ? [patient] : []));
-  return (await beingRecovered(context.signedIn().client, patients, { signal: context.signal })).size;
 }
 
 /** Shares that are new to her, and what was written under those that she has or gave. */

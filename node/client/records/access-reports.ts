@@ -67,6 +67,8 @@ export class AccessReports {
     try {
       await this.#secure([report], options);
     } catch (error) {
+      if (isLedgerRefusal(error, 'person-not-active') && (await this.queue.isErased(patient, options)))
+        return;
       // A former custodian can still match the tags of her old keys. She opens nothing, and the patient sees the search.
       if (!isLedgerRefusal(error, 'not-permitted') || !(await this.queue.takesLateReports(options)))
         throw error;

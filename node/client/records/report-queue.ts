@@ -121,7 +121,7 @@ export class ReportQueue {
         try {
           await this.#sender.commit(isLate ? report : plain, { ...options, reports: 'later' });
         } catch (error) {
-          if (!(await this.#isErased(report.patient, options))) throw error;
+          if (!(await this.isErased(report.patient, options))) throw error;
         }
         await this.#connection.reportStore?.delete(name);
       }),
@@ -129,7 +129,8 @@ export class ReportQueue {
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   }
 
-  async #isErased(patient: Uint8Array, options: CallOptions): Promise<boolean> {
+  /** Whether the patient is proven erased, and so has no audit list any more. */
+  async isErased(patient: Uint8Array, options: CallOptions): Promise<boolean> {
     const { get } = await this.#connection.state.read([stateKeys.person(patient)], options);
     return readPerson(get, patient)?.status === 'revoked';
   }

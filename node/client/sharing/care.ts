@@ -105,12 +105,17 @@ export class Care {
     );
   }
 
+  /** Everybody to whom a doctor is or was assigned or proposed. */
+  async patientIds(doctor: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
+    return await readList(this.#connection, 'patients-of', doctor, options);
+  }
+
   /** Assignments of a doctor, with whether her keys are there yet: only then can she open anything. */
   async patients(
     doctor: Uint8Array,
     options: CallOptions = {},
   ): Promise<(Assignment & { hasKeys: boolean })[]> {
-    const ids = await readList(this.#connection, 'patients-of', doctor, options);
+    const ids = await this.patientIds(doctor, options);
     const key = (patient: Uint8Array): Uint8Array => stateKeys.assignment(patient, doctor);
     const assignments = await readEach(
       this.#connection,

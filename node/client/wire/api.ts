@@ -120,6 +120,8 @@ export const sessionRequestSchema = object({
   person: hex32,
   challenge: base64Url,
   signature: base64Url,
+  /** A suspended account gets a session only by asking for it, so that a running program stops at a suspension. */
+  toObject: optional(bool()),
 });
 export const sessionSchema = object({ token: base64Url, expiresAtMs: int() });
 /** Whose session it is, and 32 bytes under which a browser may keep that account for its next page. */
@@ -256,8 +258,8 @@ export const ROUTES = [
     request: 'sessionRequestSchema',
     response: 'sessionSchema',
   },
-  { method: 'DELETE', path: '/session', access: 'session', response: 'none' },
-  { method: 'GET', path: '/session/wrapping-key', access: 'session', response: 'wrappingKeySchema' },
+  { method: 'DELETE', path: '/session', access: 'any-session', response: 'none' },
+  { method: 'GET', path: '/session/wrapping-key', access: 'any-session', response: 'wrappingKeySchema' },
   { method: 'GET', path: '/sessions', access: 'session', response: 'sessionsSchema' },
   /** Ends all sessions of the account but the one that asks. */
   { method: 'DELETE', path: '/sessions', access: 'session', response: 'none' },
@@ -336,7 +338,7 @@ export const ROUTES = [
   {
     method: 'POST',
     path: '/state',
-    access: 'session',
+    access: 'any-session',
     request: 'stateRequestSchema',
     response: 'provenStateSchema',
   },
@@ -360,7 +362,7 @@ export const ROUTES = [
   },
   /** For a device: the answer waits a while for somebody to look at its patient's record. */
   { method: 'GET', path: '/watched', access: 'session', response: 'watchedSchema' },
-  { method: 'GET', path: '/ledger/:height', access: 'session', response: 'ledgerBlockSchema' },
+  { method: 'GET', path: '/ledger/:height', access: 'any-session', response: 'ledgerBlockSchema' },
   /** The block of this height and some that follow it. */
   { method: 'GET', path: '/chain/:height', access: 'session', response: 'ledgerBlocksSchema' },
   { method: 'POST', path: '/store', access: 'active', request: 'dag-cbor', response: 'storedSchema' },

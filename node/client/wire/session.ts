@@ -3,6 +3,11 @@ import { challengeSchema, sessionSchema } from './api.ts';
 import type { Connection } from './connection.ts';
 import type { CallOptions } from './deadline.ts';
 
+export interface SignInOptions extends CallOptions {
+  /** For a suspended account: opens a session that can only read the ledger and object. It is never renewed by itself. */
+  readonly toObject?: boolean;
+}
+
 /** Challenges are short; a longer one could be something else that we would sign. */
 const CHALLENGE_BYTES_MAX = 64;
 
@@ -27,7 +32,7 @@ export class Session {
     this.#connection = connection;
   }
 
-  async signIn(options: CallOptions = {}): Promise<{ expiresAtMs: number }> {
+  async signIn({ toObject, ...options }: SignInOptions = {}): Promise<{ expiresAtMs: number }> {
     const { api, backend, chainId, keys, nodeId } = this.#connection;
     const person = toHex(keys.id);
     const asked = { method: 'POST', path: '/session/challenge', json: { person } } as const;
@@ -35,7 +40,8 @@ export class Session {
     const bytes = fromBase64Url(challenge).subarray(0, CHALLENGE_BYTES_MAX);
     const statement = sessionStatement(chainId, fromHex(nodeId), keys.id, bytes);
     const signature = toBase64Url(signTagged(backend, DOMAIN.session, statement, keys.sign.secretKey));
-    const answered = { method: 'POST', path: '/session', json: { person, challenge, signature } } as const;
+    const json = { person, challenge, signature, ...(toObject === true && { toObject }) };
+    const answered = { method: 'POST', path: '/session', json } as const;
     const session = await api.json(answered, sessionSchema, options, 'no-session');
     api.startSession(session.token);
     return { expiresAtMs: session.expiresAtMs };

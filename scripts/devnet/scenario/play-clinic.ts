@@ -62,7 +62,6 @@ export async function playClinic(
 
 /** Everything between the applications and the last decisions. */
 async function playCare(stage: Stage, wearableDays = WEARABLE_DAYS): Promise<void> {
-  // Before the assignments: the keys that a patient then seals are for her guardians too.
   await playGuardians(stage);
   await playAssignments(stage);
   await playCharts(stage);

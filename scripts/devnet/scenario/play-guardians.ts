@@ -3,7 +3,7 @@ import type { Stage } from './play-clinic.ts';
 
 const LIFETIME_MS = 365 * 24 * 3_600_000;
 
-/** One administrator of the patient's home proposes, the other one confirms. */
+/** One administrator of the patient's home proposes, the other one confirms, and the patient accepts. */
 export async function playGuardians(stage: Stage): Promise<void> {
   const { plan, tell } = stage;
   await Promise.all(plan.guardianships.map((planned) => playGuardian(stage, planned)));
@@ -23,4 +23,5 @@ async function playGuardian({ cast, plan, signal }: Stage, planned: PlannedGuard
   await cast.reaches(second.account, proposed.height, signal);
   const { height } = await cast.client(second.account).guardians.confirm(patient, guardian, { signal });
   await cast.reaches(planned.patient, height, signal);
+  await cast.client(planned.patient).guardians.accept(guardian, { signal });
 }

@@ -48,9 +48,8 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'patient.emergency-out': ['pages/patient/emergency.tsx', 'agreed'],
   'patient.emergency-end': ['pages/patient/emergency.tsx', 'agreed'],
   'patient.emergency-review': ['pages/patient/emergency.tsx', 'agreed'],
-  'patient.decline-guardian': ['pages/patient/guardians.tsx', 'agreed'],
   'patient.end-ward': ['pages/patient/guardians.tsx', 'agreed'],
-  'patient.seal-guardians': ['pages/patient/guardians.tsx', 'agreed'],
+  'patient.renew-keys': ['pages/patient/guardians.tsx', 'agreed'],
   'patient.move': ['pages/account/institution.tsx', 'agreed'],
   'patient.stay': ['pages/account/institution.tsx', 'agreed'],
   'patient.start-anew': ['pages/patient/sealed.tsx', 'agreed'],
@@ -65,7 +64,7 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'entry.cancel-appointment': ['pages/parts/record-acts.tsx', 'agreed'],
   'entry.strike': ['pages/parts/record-acts.tsx', 'agreed'],
   'doctor.add-note': ['pages/doctor/note.tsx', 'stored'],
-  'doctor.seal-again': ['pages/doctor/patients.tsx', 'agreed'],
+  'doctor.give-keys': ['pages/doctor/patients.tsx', 'agreed'],
   'doctor.request-access': ['pages/doctor/new-request.tsx', 'agreed'],
   'doctor.refuse-request': ['pages/doctor/requests.tsx', 'agreed'],
   'doctor.delegate': ['pages/doctor/delegate.tsx', 'agreed'],
@@ -86,7 +85,8 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'administrator.end-sessions': ['pages/administrator/person.tsx', 'node:administrator.standing.ended'],
   'auditor.review': ['pages/parts/emergency-list.tsx', 'agreed'],
   'account.register': ['pages/public/register.tsx', 'page:pages/account/application.tsx'],
-  'account.stop-recovery': ['shell/recovery-warning.tsx', 'agreed'],
+  'account.decide': ['pages/account/alerts.tsx', 'agreed'],
+  'account.replace-keys': ['pages/account/replace-keys.tsx', 'node:keys.done.lead'],
   'account.add-passkey': ['pages/account/passkeys.tsx', 'node:account.passkeys.added'],
   'account.remove-wrap': ['pages/account/passkeys.tsx', 'list'],
   'account.change-passphrase': ['pages/account/passphrase.tsx', 'node:account.passphrase.changed.text'],
@@ -129,7 +129,7 @@ const setOff = new Set(
 );
 /** What only asks, opens, or wipes keys, though a button sets it off. */
 const READING =
-  /^(?:account\.(?:place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|draft\.load|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
+  /^(?:account\.(?:alert-count|begin-replacement|enter-by-code|place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|draft\.load|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
 
 /** Words that speak of an agreement of the network. */
 const CLAIM = /agreed|block|\{height\}|كتلة|اتفقت/i;

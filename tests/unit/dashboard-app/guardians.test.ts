@@ -3,7 +3,7 @@ import { toHex } from '#crypto';
 import type { PhrClient } from '#node/client';
 import { administratorCalls } from '../../../dashboard/app/worker/administrator/calls.ts';
 import { recordCalls } from '../../../dashboard/app/worker/record/calls.ts';
-import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
+import { alertCalls } from '../../../dashboard/app/worker/account/alert-calls.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { admit, failure, openClinic, readings } from '../client/clinic.ts';
@@ -39,6 +39,8 @@ const propose = async () =>
     untilMs: clinic.network.timeMs + 90 * DAY_MS,
   });
 const viewOf = async (who: WorkerContext | undefined) => await patientCalls['patient.guardians'](of(who));
+const decide = async (who: WorkerContext | undefined, what: `${'accept' | 'vouch' | 'end'}-guardian`) =>
+  await alertCalls['account.decide'](of(who), { act: what, person: patient, guardian });
 const open = async () => await recordCalls['record.list'](of(gwen), { patient, count: 60 });
 const newest = async () => await recordCalls['record.newest'](of(gwen), { patient, count: 60 });
 
@@ -60,7 +62,7 @@ describe('a guardian on the pages', () => {
     expect((await office(second)).lines).toMatchObject([{ isProposedByMe: false }]);
     expect(await failure(act(first, 'confirm'))).toBe('already-decided-by-sender');
     expect((await viewOf(gwen)).wards).toMatchObject([{ patient, state: 'proposed', hasKeys: false }]);
-    await patientCalls['patient.decline-guardian'](of(maria), { guardian });
+    await decide(maria, 'end-guardian');
     expect((await viewOf(maria)).guardians).toMatchObject([{ guardian, state: 'ended' }]);
     await propose();
     expect((await viewOf(gwen)).wards).toHaveLength(1);
@@ -69,18 +71,19 @@ describe('a guardian on the pages', () => {
 
   it('opens nothing before the keys are sealed to him, and then what is in the record, with a line in her list', async () => {
     await act(second, 'confirm');
-    expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'active', keys: 'none' }]);
-    expect(await failure(patientCalls['patient.decline-guardian'](of(maria), { guardian }))).toBe(
-      'not-permitted',
-    );
-    // Who can not decide alone can not give keys either: her doctor sees it, and does.
-    const alice = { ...contextOf(clinic.alice), part: () => undefined };
-    const waiting = async () =>
-      (await doctorCalls['doctor.patients'](alice)).map((one) => one.isGuardianSealedOut);
-    expect(await waiting()).toEqual([true]);
-    await doctorCalls['doctor.seal-again'](alice, { patient });
-    expect(await waiting()).toEqual([false]);
-    expect((await viewOf(maria)).guardians).toMatchObject([{ keys: 'newest' }]);
+    const waiting = {
+      state: 'waiting',
+      fromMs: expect.closeTo(clinic.network.timeMs + 7 * DAY_MS, -5) as number,
+    };
+    expect((await viewOf(maria)).guardians).toMatchObject([{ ...waiting, keys: 'none', mayEnd: true }]);
+    expect((await office()).lines).toMatchObject([waiting]);
+    expect(await failure(open())).toBe('no-access');
+    // A patient who cannot decide cannot give keys either, so her doctor vouches for the guardian.
+    await decide(contextOf(clinic.alice), 'vouch-guardian');
+    expect((await viewOf(maria)).guardians).toMatchObject([
+      { state: 'active', keys: 'newest', mayEnd: false },
+    ]);
+    expect(await failure(decide(maria, 'end-guardian'))).toBe('not-permitted');
     expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'active', hasKeys: true }]);
     const { lines, isComplete } = await open();
     expect(isComplete).toBe(true);
@@ -96,13 +99,17 @@ describe('a guardian on the pages', () => {
     expect(await failure(newest())).toBe('no-access');
     // He still has what was sealed to him: the page says so, until there are new keys.
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'newest' }]);
-    await patientCalls['patient.seal-guardians'](of(maria));
+    await patientCalls['patient.renew-keys'](of(maria));
     expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'older' }]);
   });
 
   it('is over by time alone, and a guardian whom nobody knows is not proposed', async () => {
     await propose();
     await act(second, 'confirm');
+    // The keys from the earlier guardianship do not count.
+    expect((await viewOf(maria)).guardians).toMatchObject([{ keys: 'none' }]);
+    await decide(maria, 'accept-guardian');
+    expect((await open()).lines.length).toBeGreaterThan(0);
     clinic.network.timeMs += 91 * DAY_MS;
     // A block of now.
     await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: readings(1) });

@@ -1,45 +1,11 @@
 import { expect, it, vi } from 'vitest';
-import { derivePersonKeys, sha256, toHex, utf8 } from '#crypto';
-import { signKeyChange } from '#consensus/ledger';
-import { accountCalls } from '../../../dashboard/app/worker/account/calls.ts';
-import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
+import { toHex } from '#crypto';
 import { entryCalls } from '../../../dashboard/app/worker/entry/calls.ts';
 import { keepReadMarks, readMarks } from '../../../dashboard/app/worker/kept/marks.ts';
 import { keepView, lastView } from '../../../dashboard/app/worker/last-view.ts';
 import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
 import { contextOf } from '../../bench/worker-context.ts';
-import { admit, NOVEMBER, openClinic, readings } from '../client/clinic.ts';
-
-it('her doctor and her guardian are told of a recovery of her account, and can stop it', async () => {
-  const { network, maria, alice, bob, administrators } = await openClinic();
-  vi.setSystemTime(network.timeMs);
-  const [first, second] = administrators;
-  const { id } = maria.keys;
-  const gwen = await admit(network, 'gwen', 'patient', 1);
-  await first!.guardians.propose({
-    patient: id,
-    guardian: gwen.keys.id,
-    untilMs: network.timeMs + 86_400_000,
-  });
-  await second!.guardians.confirm(id, gwen.keys.id);
-  const [doctor, guardian] = [contextOf(alice, 'doctor'), contextOf(gwen, 'patient')];
-  const told = async () => [
-    (await doctorCalls['doctor.waiting'](doctor))['/doctor/patients'],
-    (await doctorCalls['doctor.patients'](doctor))[0]?.isBeingRecovered,
-    (await patientCalls['patient.waiting'](guardian))['/patient/guardians'],
-    (await patientCalls['patient.guardians'](guardian)).wards[0]?.isBeingRecovered,
-    (await doctorCalls['doctor.waiting'](contextOf(bob, 'doctor')))['/doctor/patients'],
-  ];
-  const next = derivePersonKeys(network.backend, sha256(utf8('an impostor')));
-  const signature = signKeyChange(network.backend, maria.chainId, id, next.publicKeys, next.sign.secretKey);
-
-  for (const who of [doctor, guardian]) {
-    await first!.recoveries.start({ person: id, keys: next.publicKeys, signature });
-    expect(await told()).toEqual([1, true, 1, true, 0]);
-    await accountCalls['account.stop-recovery'](who, { person: toHex(id) });
-    expect(await told()).toEqual([0, false, 0, false, 0]);
-  }
-});
+import { NOVEMBER, openClinic, readings } from '../client/clinic.ts';
 
 it('a request that went to her doctor is in her list, and does not wait for her', async () => {
   const { maria, alice, bob } = await openClinic();

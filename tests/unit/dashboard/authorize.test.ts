@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { KINDS } from '#consensus/ledger';
 import { ROUTES } from '#node/client';
 import type { Account } from '#node/services';
 import { authorize } from '../../../dashboard/security/authorize.ts';
@@ -6,7 +7,7 @@ import type { Access, Action, Actor } from '../../../dashboard/security/authoriz
 import { idOf } from './fake-services.ts';
 
 const STATES: Account['state'][] = ['pending', 'active', 'refused', 'suspended', 'revoked'];
-const ACCESSES: Access[] = ['public', 'register-or-session', 'session', 'active'];
+const ACCESSES: Access[] = ['public', 'register-or-session', 'any-session', 'session', 'active'];
 
 const stranger: Actor = { kind: 'stranger' };
 const accountIn = (state: Account['state']): Actor => ({
@@ -33,9 +34,9 @@ describe('authorize', () => {
     }
   });
 
-  it('lets accounts that are refused, suspended or revoked do no more than strangers', () => {
+  it('lets accounts that are refused or revoked do no more than strangers', () => {
     const transactions = [undefined, { sender: idOf('maria'), kind: 'record.anchor' }];
-    for (const state of ['refused', 'suspended', 'revoked'] as const) {
+    for (const state of ['refused', 'revoked'] as const) {
       for (const access of ACCESSES) {
         for (const transaction of transactions) {
           const action: Action = transaction === undefined ? { access } : { access, transaction };
@@ -43,6 +44,25 @@ describe('authorize', () => {
         }
       }
     }
+  });
+
+  it('lets a suspended account read the ledger and object, and nothing else', () => {
+    const suspended = accountIn('suspended');
+    const maySend = (kind: string, sender = 'maria'): boolean =>
+      authorize(suspended, { access: 'register-or-session', transaction: { sender: idOf(sender), kind } })
+        .allowed;
+    for (const [kind, { objection = false }] of Object.entries(KINDS))
+      expect(maySend(kind), kind).toBe(objection);
+    expect(maySend('recovery.veto', 'bob')).toBe(false);
+    const open = ROUTES.filter(
+      ({ access }) => access !== 'public' && authorize(suspended, { access }).allowed,
+    );
+    expect(open.map(({ method, path }) => `${method} ${path}`)).toEqual([
+      'DELETE /session',
+      'GET /session/wrapping-key',
+      'POST /state',
+      'GET /ledger/:height',
+    ]);
   });
 
   it('allows a transaction by what it is and who signed it, never without looking at it', () => {

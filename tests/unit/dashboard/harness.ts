@@ -128,6 +128,7 @@ export async function trySignIn(
   services: FakeServices,
   person: Person,
   headers: Record<string, string> = {},
+  more: object = {},
 ): Promise<Reply> {
   const id = Buffer.from(person.id).toString('hex');
   const asked = await ask({
@@ -141,7 +142,7 @@ export async function trySignIn(
   return ask({
     method: 'POST',
     path: '/api/v1/session',
-    json: { person: id, challenge, signature: signatureOver(services, person, challenge) },
+    json: { person: id, challenge, signature: signatureOver(services, person, challenge), ...more },
     headers,
   });
 }

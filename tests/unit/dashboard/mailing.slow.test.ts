@@ -232,6 +232,13 @@ describe('people are told', () => {
     },
   );
 
+  it('of an alert at once, whatever topics they chose', async () => {
+    await subscribe(maria, ADDRESS, { topics: [] });
+    commit({ kind: 'alert', people: [maria.id] });
+    await soon(recipients).toEqual([`<${ADDRESS}>`]);
+    expect(smtp.inbox[0]?.text).toContain('Something urgent is waiting for you');
+  });
+
   it('of something urgent while they are suspended, but of nothing else', async () => {
     await subscribe(maria, ADDRESS);
     await subscribe(alice, 'alice@mail.example');

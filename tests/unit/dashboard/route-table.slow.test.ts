@@ -137,6 +137,8 @@ const MATRIX: Record<
     suspended: 401,
     revoked: 401,
   },
+  // The session is from before the suspension, which ends it.
+  'any-session': { stranger: 401, pending: 'in', active: 'in', refused: 401, suspended: 401, revoked: 401 },
   session: { stranger: 401, pending: 'in', active: 'in', refused: 401, suspended: 401, revoked: 401 },
   active: { stranger: 401, pending: 403, active: 'in', refused: 401, suspended: 401, revoked: 401 },
 };

@@ -329,6 +329,17 @@ describe('signing in', () => {
     },
   );
 
+  it('gives a suspended account that asks for it a session that only reads the ledger, until it is reinstated', async () => {
+    served.services.addAccount(maria, 'suspended');
+    const reply = await trySignIn(served.ask, served.services, maria, {}, { toObject: true });
+    const { token } = reply.json<{ token: string }>();
+    expect((await state(token)).status).toBe(200);
+    const wraps = await served.ask({ method: 'GET', path: '/api/v1/wraps', token });
+    expect([wraps.status, wraps.json()]).toMatchObject([403, { error: { facts: { state: 'suspended' } } }]);
+    served.services.addAccount(maria, 'active');
+    expect((await state(token)).status).toBe(401);
+  });
+
   it('ends sessions when the account is suspended, and does not revive them when it is back', async () => {
     const token = await served.signIn(maria);
     served.services.addAccount(maria, 'suspended');

@@ -11,6 +11,7 @@ export const accountRoutes: Route[] = [
     page: () => import('./overview.tsx'),
     navigation: { label: 'shell.account', order: LAST },
   },
+  { path: '/account/alerts', role: 'signed-in', title: 'alerts.title', page: () => import('./alerts.tsx') },
   {
     path: '/account/passkeys',
     role: 'signed-in',

@@ -63,7 +63,7 @@ function Guardianships({ lines, onAsk }: { lines: readonly Line[]; onAsk: (asked
         {
           id: 'state',
           label: t('ties.guardian.office.state'),
-          cell: ({ state }) => <GuardianshipTag state={state} />,
+          cell: ({ state, fromMs }) => <GuardianshipTag state={state} fromMs={fromMs} />,
         },
         {
           id: 'until',

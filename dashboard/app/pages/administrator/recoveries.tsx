@@ -49,14 +49,15 @@ export function Recoveries({ lines, onDone }: { lines: readonly Line[]; onDone: 
           {
             id: 'from',
             label: t('administrator.recovery.from'),
-            cell: ({ finishFromMs }) => <Time atMs={finishFromMs} />,
+            cell: ({ finishFromMs, isDisputed }) =>
+              isDisputed ? t('administrator.recovery.disputed') : <Time atMs={finishFromMs} />,
           },
           {
             id: 'act',
             label: t('administrator.column.action'),
-            cell: ({ person, finishFromMs, isStartedByMe }) => (
+            cell: ({ person, finishFromMs, isStartedByMe, isDisputed }) => (
               <>
-                {!isStartedByMe && Date.now() >= finishFromMs ? (
+                {!isStartedByMe && !isDisputed && Date.now() >= finishFromMs ? (
                   <Button kind="secondary" isBusy={act.isRunning} onClick={() => run('finish', person.id)}>
                     {t('administrator.recovery.finish')}
                   </Button>

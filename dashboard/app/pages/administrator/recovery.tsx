@@ -15,6 +15,7 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
+import { EndorseRecovery } from './endorse-recovery.tsx';
 import { Recoveries } from './recoveries.tsx';
 import { Who } from './who.tsx';
 import type { OutputOf } from '../../worker/calls.ts';
@@ -32,6 +33,7 @@ export function Page() {
           {(lines) => <Recoveries lines={lines} onDone={open.reload} />}
         </Ready>
       </Panel>
+      <EndorseRecovery />
       <Notice title={t('administrator.recovery.limit')}>
         <p>{t('administrator.recovery.limit.text')}</p>
       </Notice>

@@ -12,7 +12,7 @@ import {
   Time,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { isCounted, waiting } from '../../state/waiting.ts';
+import { ALERTS_PATH, isCounted, waiting } from '../../state/waiting.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
 import type { WorkLine } from '../../worker/doctor/work-list.ts';
 import { categoryNames } from '../../words/clinical/names.ts';
@@ -54,11 +54,11 @@ function Waiting({ view }: { view: DoctorHome }) {
   const { requests, shared, emergencies } = view;
   const messages = waiting.value['/doctor/messages'] ?? 0;
   const answers = waiting.value['/doctor/delegations'] ?? 0;
-  const recovered = waiting.value['/doctor/patients'] ?? 0;
+  const alerts = waiting.value[ALERTS_PATH] ?? 0;
   const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
   return (
     <Panel title={t('doctor.home.waiting')}>
-      {messages + answers + requests + shared + emergencies + sealed + recovered === 0 ? (
+      {messages + answers + requests + shared + emergencies + sealed + alerts === 0 ? (
         <p class="soft">
           {t(isCounted() && view.proof !== null ? 'doctor.home.waiting.none' : 'design.loading')}
         </p>
@@ -85,9 +85,9 @@ function Waiting({ view }: { view: DoctorHome }) {
           </li>
         )}
         {/* Counted when the page stands: nothing moves away under a finger. */}
-        {recovered === 0 ? null : (
+        {alerts === 0 ? null : (
           <li>
-            <Link to="/doctor/patients">{t('doctor.home.recovered', { count: recovered })}</Link>
+            <Link to={ALERTS_PATH}>{t('alerts.title')}</Link>
           </li>
         )}
         {messages === 0 ? null : (

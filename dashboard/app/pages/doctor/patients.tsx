@@ -11,7 +11,6 @@ import {
   Tag,
   TextField,
 } from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientLine } from '../../worker/doctor/patients.ts';
 import { said } from '../../words/reading/said.ts';
@@ -19,8 +18,7 @@ import { isNamed } from '../../words/name-match.ts';
 import { t } from '../../words/translate.ts';
 import { Ready } from '../parts/ready.tsx';
 import { patientText } from '../parts/names.ts';
-import { Outcome } from '../parts/outcome.tsx';
-import { TheirRecovery } from '../parts/their-recovery.tsx';
+import { Question } from '../parts/question.tsx';
 
 /** Everybody this doctor is or was in charge of. */
 export function Page() {
@@ -52,14 +50,9 @@ export function Page() {
           ) : (
             <>
               {list
-                .filter(({ isBeingRecovered }) => isBeingRecovered)
-                .map(({ id, person }) => (
-                  <TheirRecovery key={id} person={id} name={patientText(person, id)} onDone={onDone} />
-                ))}
-              {list
-                .filter(({ isSealedOut, isGuardianSealedOut }) => isSealedOut || isGuardianSealedOut)
+                .filter(({ isSealedOut }) => isSealedOut)
                 .map((line) => (
-                  <SealAgain key={line.id} line={line} onDone={onDone} />
+                  <GiveKeys key={line.id} line={line} onDone={onDone} />
                 ))}
               <div class="filters" role="search">
                 <TextField
@@ -79,23 +72,34 @@ export function Page() {
   );
 }
 
-/** A patient who lost her keys got new ones, or a guardian has none: whoever is in charge seals the record to them. */
-function SealAgain({ line, onDone }: { line: PatientLine; onDone: (done: { height: number }) => void }) {
-  const seal = useAction('doctor.seal-again');
+/** A patient's account was recovered: the doctor decides whether its new holder gets the record. */
+function GiveKeys({ line, onDone }: { line: PatientLine; onDone: (done: { height: number }) => void }) {
+  const [isAsked, setAsked] = useState(false);
   const name = patientText(line.person, line.id);
-  const run = async (): Promise<void> => {
-    const done = await seal.run({ patient: line.id });
-    if (done !== undefined) onDone(done);
-  };
   return (
-    <Notice tone="wait" title={t(line.isSealedOut ? 'doctor.seal.title' : 'doctor.seal.guardian', { name })}>
-      <p>{t(line.isSealedOut ? 'doctor.seal.text' : 'doctor.seal.guardian.text')}</p>
-      <Outcome of={seal} working={t('doctor.seal.working')} />
+    <Notice tone="wait" title={t('doctor.seal.title', { name })}>
+      <p>{t('doctor.seal.text')}</p>
       <div class="actions">
-        <Button isBusy={seal.isRunning} onClick={() => void run()}>
-          {t(line.isSealedOut ? 'doctor.seal.action' : 'doctor.seal.guardian.action')}
+        <Button kind="secondary" onClick={() => setAsked(true)}>
+          {t('doctor.seal.action')}
         </Button>
       </div>
+      {isAsked ? (
+        <Question
+          title={t('doctor.seal.action')}
+          call="doctor.give-keys"
+          input={{ patient: line.id }}
+          action={t('doctor.seal.confirm')}
+          kind="primary"
+          onClose={() => setAsked(false)}
+          onDone={(done) => {
+            setAsked(false);
+            onDone(done);
+          }}
+        >
+          <p>{t('doctor.seal.warning', { name })}</p>
+        </Question>
+      ) : null}
     </Notice>
   );
 }

@@ -12,8 +12,8 @@ const TONES = {
   over: 'plain',
 } as const satisfies Record<GuardianshipState, Tone>;
 
-export function GuardianshipTag({ state }: { state: GuardianshipState }) {
-  return <Tag tone={TONES[state]}>{t(`ties.guardian.state.${state}`)}</Tag>;
+export function GuardianshipTag({ state, fromMs }: { state: GuardianshipState; fromMs: number }) {
+  return <Tag tone={TONES[state]}>{t(`ties.guardian.state.${state}`, { date: dateText(fromMs) })}</Tag>;
 }
 
 export const untilText = (untilMs: number): string => t('ties.guardian.until', { date: dateText(untilMs) });

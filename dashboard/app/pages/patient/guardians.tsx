@@ -12,12 +12,14 @@ import { useQuestion } from '../../state/use-question.ts';
 import type { Asking } from '../../state/use-question.ts';
 import { Question } from '../parts/question.tsx';
 import { Outcome } from '../parts/outcome.tsx';
-import { TheirRecovery } from '../parts/their-recovery.tsx';
+import { DecisionButton, DecisionQuestion } from '../parts/decision.tsx';
+import type { Proposal } from '../parts/decision.tsx';
+import { ALERTS_PATH } from '../../state/waiting.ts';
 
 type View = OutputOf<'patient.guardians'>;
 type Guardian = View['guardians'][number];
 type Ward = View['wards'][number];
-type Asked = { act: 'decline'; guardian: string } | { act: 'lay-down'; patient: string };
+type Asked = Proposal | { layDown: string };
 
 /** Who may act for me, and for whom I may act. */
 export function Page() {
@@ -27,20 +29,10 @@ export function Page() {
     <Frame title={t('ties.guardian.title')} lead={t('ties.guardian.lead')}>
       <Agreed height={height} />
       <Ready state={state}>
-        {({ guardians, wards }) => (
+        {({ guardians, wards, hasObjections }) => (
           <>
-            {wards
-              .filter(({ isBeingRecovered }) => isBeingRecovered)
-              .map(({ patient, patientName }) => (
-                <TheirRecovery
-                  key={patient}
-                  person={patient}
-                  name={patientName || shortId(patient)}
-                  onDone={answer.onDone}
-                />
-              ))}
             <Mine guardians={guardians} onAsk={ask} onDone={answer.onDone} />
-            <Wards wards={wards} onAsk={ask} />
+            <Wards wards={wards} mayRequestErasure={hasObjections} onAsk={ask} />
           </>
         )}
       </Ready>
@@ -49,13 +41,12 @@ export function Page() {
   );
 }
 
-/** Whether new keys would change something: for who has none yet, or for who should have none any more. */
-const wantsKeys = ({ state, keys }: Guardian): boolean =>
-  state === 'active' ? keys !== 'newest' : state !== 'proposed' && keys === 'newest';
+/** A guardian who was given the keys lacks the newest, or a former one still has them. */
+const wantsRenewal = ({ state, keys }: Guardian): boolean =>
+  state === 'active' ? keys === 'older' : (state === 'ended' || state === 'over') && keys === 'newest';
 
-/** What is wrong with his keys, of one who wants new ones made. */
-const faultOf = ({ state, keys }: Guardian): 'none' | 'older' | 'left' =>
-  state === 'active' && keys !== 'newest' ? keys : 'left';
+const lacksKeys = ({ state, keys }: Guardian): boolean =>
+  (state === 'waiting' || state === 'active') && keys === 'none';
 
 function Mine(props: {
   guardians: readonly Guardian[];
@@ -73,34 +64,46 @@ function Mine(props: {
               <PersonName name={line.guardianName} id={line.guardian} />
             </span>
             <Facts line={line} />
-            {wantsKeys(line) ? <p>{t(`ties.guardian.keys.${faultOf(line)}`)}</p> : null}
-            {line.state === 'proposed' ? (
-              <span class="actions">
-                <Button
-                  kind="danger"
-                  label={`${t('ties.guardian.decline')}: ${line.guardianName || shortId(line.guardian)}`}
-                  onClick={() => props.onAsk({ act: 'decline', guardian: line.guardian })}
-                >
-                  {t('ties.guardian.decline')}
-                </Button>
-              </span>
+            {lacksKeys(line) ? <p>{t('ties.guardian.keys.none')}</p> : null}
+            {wantsRenewal(line) ? (
+              <p>{t(`ties.guardian.keys.${line.state === 'active' ? 'older' : 'left'}`)}</p>
             ) : null}
+            <GuardianActions line={line} onAsk={props.onAsk} />
           </li>
         ))}
       </ul>
-      {guardians.some(wantsKeys) ? <Seal onDone={props.onDone} /> : null}
+      {guardians.some(wantsRenewal) ? <Renew onDone={props.onDone} /> : null}
       <p class="soft">{t('ties.guardian.mine.text')}</p>
-      {guardians.some(({ state }) => state === 'active') ? (
+      {guardians.some(({ state, mayEnd }) => state === 'active' && !mayEnd) ? (
         <p class="soft">{t('ties.guardian.mine.end')}</p>
       ) : null}
     </Panel>
   );
 }
 
+function GuardianActions({ line, onAsk }: { line: Guardian; onAsk: (asked: Asked) => void }) {
+  const pair = { person: line.patient, guardian: line.guardian };
+  const shared = { name: line.guardianName || shortId(line.guardian), onAsk };
+  return (
+    <span class="actions">
+      {lacksKeys(line) ? <DecisionButton decision={{ act: 'accept-guardian', ...pair }} {...shared} /> : null}
+      {line.mayEnd ? <DecisionButton decision={{ act: 'end-guardian', ...pair }} {...shared} /> : null}
+    </span>
+  );
+}
+
+function ErasureAction({ line, onAsk }: { line: Ward; onAsk: (asked: Asked) => void }) {
+  if (line.isErasureRequested) return <Link to={ALERTS_PATH}>{t('ties.guardian.ward.erasure')}</Link>;
+  const name = line.patientName || shortId(line.patient);
+  return (
+    <DecisionButton decision={{ act: 'request-erasure', person: line.patient }} name={name} onAsk={onAsk} />
+  );
+}
+
 function Facts({ line }: { line: Guardian | Ward }) {
   return (
     <span class="line-facts">
-      <GuardianshipTag state={line.state} />
+      <GuardianshipTag state={line.state} fromMs={line.fromMs} />
       <span>{untilText(line.untilMs)}</span>
       {line.changedMs === 0 ? null : (
         <span>{t('ties.guardian.since', { date: dateText(line.changedMs) })}</span>
@@ -109,8 +112,8 @@ function Facts({ line }: { line: Guardian | Ward }) {
   );
 }
 
-function Seal({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
-  const seal = useAction('patient.seal-guardians');
+function Renew({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
+  const seal = useAction('patient.renew-keys');
   const act = async (): Promise<void> => {
     const done = await seal.run(undefined);
     if (done !== undefined) onDone(done);
@@ -128,7 +131,8 @@ function Seal({ onDone }: Pick<Asking<Asked>, 'onDone'>) {
   );
 }
 
-function Wards({ wards, onAsk }: { wards: readonly Ward[]; onAsk: (asked: Asked) => void }) {
+function Wards(props: { wards: readonly Ward[]; mayRequestErasure: boolean; onAsk: (asked: Asked) => void }) {
+  const { wards, mayRequestErasure, onAsk } = props;
   return (
     <Panel title={t('ties.guardian.wards')}>
       {wards.length === 0 ? <p class="soft">{t('ties.guardian.wards.none')}</p> : null}
@@ -139,8 +143,10 @@ function Wards({ wards, onAsk }: { wards: readonly Ward[]; onAsk: (asked: Asked)
               <PersonName name={line.patientName} id={line.patient} />
             </span>
             <Facts line={line} />
-            {line.state === 'active' && !line.hasKeys ? <p>{t('ties.guardian.ward.keys')}</p> : null}
-            {line.state === 'active' || line.state === 'proposed' ? (
+            {(line.state === 'active' || line.state === 'waiting') && !line.hasKeys ? (
+              <p>{t('ties.guardian.ward.keys')}</p>
+            ) : null}
+            {line.state !== 'ended' && line.state !== 'over' ? (
               <span class="actions">
                 {line.state === 'active' && line.hasKeys ? (
                   <Link to={`/patient/wards/${line.patient}`} kind="primary">
@@ -150,10 +156,13 @@ function Wards({ wards, onAsk }: { wards: readonly Ward[]; onAsk: (asked: Asked)
                 <Button
                   kind="danger"
                   label={`${t('ties.guardian.lay-down')}: ${line.patientName || shortId(line.patient)}`}
-                  onClick={() => onAsk({ act: 'lay-down', patient: line.patient })}
+                  onClick={() => onAsk({ layDown: line.patient })}
                 >
                   {t('ties.guardian.lay-down')}
                 </Button>
+                {line.state === 'active' && mayRequestErasure ? (
+                  <ErasureAction line={line} onAsk={onAsk} />
+                ) : null}
               </span>
             ) : null}
           </li>
@@ -165,16 +174,16 @@ function Wards({ wards, onAsk }: { wards: readonly Ward[]; onAsk: (asked: Asked)
 }
 
 function Confirm({ asked, ...answer }: Pick<Asking<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
-  const { act, ...input } = asked;
+  if ('decision' in asked) return <DecisionQuestion proposal={asked} {...answer} />;
   return (
     <Question
-      title={t(`ties.guardian.${act}.title`)}
-      call={act === 'decline' ? 'patient.decline-guardian' : 'patient.end-ward'}
-      input={input}
-      action={t(`ties.guardian.${act}.action`)}
+      title={t('ties.guardian.lay-down.title')}
+      call="patient.end-ward"
+      input={{ patient: asked.layDown }}
+      action={t('ties.guardian.lay-down.action')}
       {...answer}
     >
-      <p>{t(`ties.guardian.${act}.text`)}</p>
+      <p>{t('ties.guardian.lay-down.text')}</p>
     </Question>
   );
 }

@@ -96,7 +96,7 @@ export function UnlockForm(props: { onEntry: (entry: Entry) => void; submitLabel
 function Closed({ entry }: { entry: Entry }) {
   if (entry.kind === 'in') return null;
   const state = entry.kind === 'closed' ? entry.state : 'unknown';
-  const known = (['refused', 'suspended', 'revoked', 'unknown'] as const).find((each) => each === state);
+  const known = (['refused', 'revoked', 'unknown'] as const).find((each) => each === state);
   return (
     <Notice tone="halt" title={t(`public.closed.${known ?? 'other'}.title`)}>
       <p>{t(`public.closed.${known ?? 'other'}`)}</p>

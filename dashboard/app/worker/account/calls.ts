@@ -1,4 +1,3 @@
-import { fromHex } from '#crypto';
 import { LABEL_LENGTH_MAX } from '#node/client';
 import type { WorkerContext } from '../context.ts';
 import { unsentDraftsOf } from '../draft/calls.ts';
@@ -17,7 +16,7 @@ import { placeOf } from './place.ts';
 import { saltOf } from './passkey-salt.ts';
 import { comeBack, keep } from './kept-account.ts';
 import { application } from './application.ts';
-import { recoveryNow } from './recovery-now.ts';
+import { alertCalls } from './alert-calls.ts';
 import { requestRecovery } from './recovery.ts';
 import { verifyProof } from './proof.ts';
 
@@ -141,15 +140,7 @@ export const accountCalls = {
     return true;
   },
 
-  /** A recovery of one's own account that runs; null when none does. */
-  'account.recovery-now': recoveryNow,
-
-  /** Stops the recovery of one's own account, or of somebody in one's care (hex). */
-  'account.stop-recovery': async ({ signedIn, signal }: WorkerContext, { person }: { person: string }) => {
-    const { client } = signedIn();
-    const { height } = await client.recoveries.veto(fromHex(person), { signal });
-    return { height };
-  },
+  ...alertCalls,
 
   'account.enter-by-code': enterByCode,
   'account.replacement-status': replacementStatus,

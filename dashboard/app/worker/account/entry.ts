@@ -83,6 +83,10 @@ export async function enter(
 export async function signIn(client: PhrClient, signal: AbortSignal): Promise<Entry | undefined> {
   try {
     await client.signIn({ signal }).catch(async (error: unknown) => {
+      if (error instanceof ClientError && error.api?.facts?.['state'] === 'suspended') {
+        await client.signIn({ signal, toObject: true });
+        return;
+      }
       const isUnknown = error instanceof ClientError && error.api?.code === 'unauthorized';
       if (!isUnknown || client.keys.former === undefined) throw error;
       await client.rotation.resume({ signal });
@@ -105,7 +109,8 @@ async function ownName(client: PhrClient, self: Person, name: string, signal: Ab
   } catch (error) {
     if (signal.aborted) throw error;
   }
-  if (name !== '') return name;
+  // A suspended account cannot list its credentials.
+  if (name !== '' || self.status === 'suspended') return name;
   const wraps = await client.account.wraps({ signal });
   return wraps.find(({ kind }) => kind === 'passphrase')?.label ?? '';
 }

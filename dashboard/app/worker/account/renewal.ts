@@ -13,7 +13,7 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
   const { client, person } = account.signedIn;
   const isHere = (): boolean => account.view.kind === 'signed-in' && account.signedIn.client === client;
   const renew = async (): Promise<void> => {
-    if (!isHere()) return;
+    if (!isHere() || person.state === 'suspended') return;
     await client.account.strengthenPassphrase();
     if (client.keys.former !== undefined) await client.rotation.resume().catch(() => undefined);
     const isHolder = person.role === 'patient' || person.role === 'doctor';

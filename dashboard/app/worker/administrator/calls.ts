@@ -6,7 +6,7 @@ import { actOnGuardian, guardianships } from './guardians.ts';
 import { home } from './home.ts';
 import { lookFor, move, moves, receive } from './moves.ts';
 import { assign, decide, doctors, endAssignment, people, person, queue } from './people.ts';
-import { actOnRecovery, readRecovery, recoveries } from './recovery.ts';
+import { actOnRecovery, disputedRecovery, readRecovery, recoveries } from './recovery.ts';
 import { withClient } from '../with-client.ts';
 import { countForProfessional } from '../waiting.ts';
 
@@ -27,6 +27,7 @@ export const administratorCalls = {
     emergencyLines(client, { limit }, options),
   ),
   'administrator.emergency-act': actOnEmergency,
+  'administrator.disputed-recovery': disputedRecovery,
   'administrator.recoveries': recoveries,
   'administrator.read-recovery': readRecovery,
   'administrator.recovery-act': actOnRecovery,

@@ -1,6 +1,11 @@
 import { equalBytes, fromBase64Url, personIdOf, toHex } from '#crypto';
 import type { PublicKeys } from '#crypto';
-import { readRecovery as readRecoveryEntry, stateKeys } from '#consensus/ledger';
+import {
+  readRecovery as readRecoveryEntry,
+  readPerson,
+  readRecoveryDispute,
+  stateKeys,
+} from '#consensus/ledger';
 import { ClientError } from '#node/client';
 import * as z from 'zod/mini';
 import type { WorkerContext } from '../context.ts';
@@ -67,6 +72,8 @@ export interface RecoveryLine extends RecoveryFile {
   finishFromMs: number;
   /** Whoever started it can not finish it. */
   isStartedByMe: boolean;
+  /** It cannot be finished until a doctor in charge or another institution endorses it. */
+  isDisputed: boolean;
 }
 
 export async function recoveries(context: WorkerContext): Promise<RecoveryLine[]> {
@@ -75,7 +82,7 @@ export async function recoveries(context: WorkerContext): Promise<RecoveryLine[]
   const { id: home } = await homeOf(client, options);
   const ours = await concernedAt(client, home, 'recovery', options);
   const proven = await client.read(
-    ours.map(({ id }) => stateKeys.recovery(id)),
+    ours.flatMap(({ id }) => [stateKeys.recovery(id), stateKeys.recoveryDispute(id)]),
     options,
   );
   const open = ours.flatMap(({ id }) => {
@@ -92,7 +99,31 @@ export async function recoveries(context: WorkerContext): Promise<RecoveryLine[]
     fingerprint: fingerprintOf(personIdOf(keys)),
     finishFromMs,
     isStartedByMe: equalBytes(startedBy, client.keys.id),
+    isDisputed: readRecoveryDispute(proven.get, person)?.endorsedBy === null,
   }));
+}
+
+/** The disputed recovery of somebody from another institution, which the reader can endorse; null if there is none. */
+export async function disputedRecovery(
+  { signedIn, signal }: WorkerContext,
+  input: { person: string },
+): Promise<(RecoveryFile & { key: string }) | null> {
+  const { client } = signedIn();
+  const [id, me] = [idOf(input.person), client.keys.id];
+  const { get } = await client.read(
+    [stateKeys.person(id), stateKeys.person(me), stateKeys.recovery(id), stateKeys.recoveryDispute(id)],
+    { signal },
+  );
+  const [person, reader, recovery] = [readPerson(get, id), readPerson(get, me), readRecoveryEntry(get, id)];
+  const isOutsider = person !== undefined && reader !== undefined && !equalBytes(person.home, reader.home);
+  if (!isOutsider || recovery?.status !== 'open' || readRecoveryDispute(get, id)?.endorsedBy !== null)
+    return null;
+  const who = await whoAre(client, [input.person], { signal });
+  return {
+    person: who(input.person),
+    fingerprint: fingerprintOf(personIdOf(recovery.keys)),
+    key: toHex(recovery.keys.sign),
+  };
 }
 
 export type RecoveryAct = { act: 'start'; text: string } | { act: 'finish' | 'veto'; person: string };

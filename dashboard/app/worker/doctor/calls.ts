@@ -1,6 +1,6 @@
 import { countForProfessional } from '../waiting.ts';
 import { home } from './home.ts';
-import { patients, sealAgain } from './patients.ts';
+import { giveKeys, patients } from './patients.ts';
 import { whose } from './chart.ts';
 import { addNote } from './notes.ts';
 import { refuseRequest, requestAccess, requests, whoToAsk } from './requests.ts';
@@ -17,7 +17,7 @@ export const doctorCalls = {
   'doctor.home': home,
   'doctor.patients': patients,
   'doctor.whose': whose,
-  'doctor.seal-again': sealAgain,
+  'doctor.give-keys': giveKeys,
   'doctor.add-note': addNote,
   'doctor.requests': requests,
   'doctor.who-to-ask': whoToAsk,

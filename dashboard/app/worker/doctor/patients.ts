@@ -1,11 +1,10 @@
-import { toHex } from '#crypto';
-import { guardianKeys, KEYRING_PLACES, readGuardians, stateKeys } from '#consensus/ledger';
+import { equalBytes, toHex } from '#crypto';
+import { readRestartHeight, stateKeys } from '#consensus/ledger';
 import { mapConcurrently } from '#node/client';
 import type { KnownValue } from '#node/client';
 import { institutionName } from '../directory.ts';
 import type { WorkerContext } from '../context.ts';
 import { keepView, lastView } from '../last-view.ts';
-import { beingRecovered } from '../recovering.ts';
 import type { Self } from '../self.ts';
 import { marksOf } from '../record/mark.ts';
 import { personOrNothing, UNNAMED } from '../record/person.ts';
@@ -18,7 +17,7 @@ const LINES_CONCURRENT = 48;
 const LINES_FIRST = 12;
 
 /** Under which the last list is kept; the number counts up when its lines change. */
-export const PATIENTS = 'patients 3';
+export const PATIENTS = 'patients 4';
 
 export interface PatientLine {
   id: string;
@@ -29,12 +28,8 @@ export interface PatientLine {
   sinceHeight: number;
   /** Of the record as it was when this line was made. */
   mark: string;
-  /** The patient has new keys, and her record is sealed to the old ones: this doctor can seal it again. */
+  /** The patient's account was recovered, and waits for a doctor to give the keys to whoever holds it now. */
   isSealedOut: boolean;
-  /** Somebody acts for the patient, who may not be able to seal the keys to him: this doctor can. */
-  isGuardianSealedOut: boolean;
-  /** Her account is getting new keys: this doctor can stop that. */
-  isBeingRecovered: boolean;
 }
 
 /** All patients of the doctor, past and proposed ones too. */
@@ -88,22 +83,19 @@ export async function growing<Line extends PatientLine, Made>(
   return made;
 }
 
-/** Of these patients (hex) those for whom somebody acts who was given no keys. */
-async function withoutGuardiansKeys(
+/** The patients (hex) who began a new record after a recovery, and whose identity this doctor has not confirmed yet. */
+async function unconfirmedAmong(
   { signedIn, signal }: WorkerContext,
   patients: readonly Uint8Array[],
 ): Promise<Set<string>> {
   const { client } = signedIn();
-  const found = await client.read(patients.flatMap(guardianKeys), { signal });
-  const acting = patients.flatMap((patient) =>
-    readGuardians(found.get, patient, Date.now()).map((guardian) => ({ patient, guardian })),
-  );
-  if (acting.length === 0) return new Set();
-  const keysOf = ({ patient, guardian }: (typeof acting)[number]): Uint8Array[] =>
-    KEYRING_PLACES.map((place) => stateKeys.keyring(patient, guardian, place));
-  const { get } = await client.read(acting.flatMap(keysOf), { signal });
-  const without = acting.filter((one) => keysOf(one).every((key) => get(key) === undefined));
-  return new Set(without.map(({ patient }) => toHex(patient)));
+  const { get } = await client.read(patients.map(stateKeys.keyringRestart), { signal });
+  const found = new Set<string>();
+  for (const patient of patients.filter((id) => readRestartHeight(get, id) > 0)) {
+    const readers = await client.care.readers(patient, { signal });
+    if (readers.some(({ id, hasKeys }) => equalBytes(id, patient) && !hasKeys)) found.add(toHex(patient));
+  }
+  return found;
 }
 
 /** Whether a line that was kept still says who this is, and what there is of her. */
@@ -115,14 +107,13 @@ export async function linesOf(context: WorkerContext): Promise<PatientLine[]> {
   const assignments = await assignmentsOf(context);
   const { client } = context.signedIn();
   const patients = assignments.map(({ patient }) => patient);
-  const [marks, outdated, keyless, recovered] = await Promise.all([
+  const [marks, outdated, unconfirmed] = await Promise.all([
     marksOf(client, patients, { signal: context.signal }),
     client.recoveries.outdated(
       patients.map((patient) => ({ patient, holder: patient })),
       { signal: context.signal },
     ),
-    withoutGuardiansKeys(context, patients),
-    beingRecovered(client, patients, { signal: context.signal }),
+    unconfirmedAmong(context, patients),
   ]);
   return await Promise.all(
     assignments.map(async ({ patient, status, hasKeys, changedHeight }, i): Promise<PatientLine> => {
@@ -136,9 +127,7 @@ export async function linesOf(context: WorkerContext): Promise<PatientLine[]> {
         state,
         sinceHeight: changedHeight,
         mark: marks[i] ?? '',
-        isSealedOut: state === 'in-charge' && outdated[i] === true,
-        isGuardianSealedOut: state === 'in-charge' && keyless.has(toHex(patient)),
-        isBeingRecovered: status === 'active' && recovered.has(toHex(patient)),
+        isSealedOut: state === 'in-charge' && (outdated[i] === true || unconfirmed.has(toHex(patient))),
       };
     }),
   );
@@ -150,12 +139,12 @@ function lookingAt(context: WorkerContext, patient: string, known: Map<string, K
   return { ...self, options: { ...self.options, reports: 'openings', known } };
 }
 
-/** Seals the record to the keys that the patient, and whoever acts for her, has now, in a new generation. */
-export async function sealAgain(
+/** Gives the keys of the whole record to whoever holds the patient's recovered account. Only a button calls this. */
+export async function giveKeys(
   context: WorkerContext,
   input: { patient: string },
 ): Promise<{ height: number }> {
   const { client, patient, options } = await requireInCharge(context, input.patient);
-  const { height } = await client.care.startGeneration(patient, undefined, options);
+  const { height } = await client.care.giveKeys(patient, patient, options);
   return { height };
 }

@@ -19,7 +19,7 @@ import {
   reviewEmergency,
   summary,
 } from './care.ts';
-import { declineGuardian, endWard, guardians, sealForGuardians } from './guardians.ts';
+import { endWard, guardians, renewKeys } from './guardians.ts';
 import { askToMove, institution, stay } from './institution.ts';
 import { sealed, startAnew, unsealWithCode, unsealWithDeposit } from './sealed.ts';
 import { devices, enrol, invite, revokeDevice } from './devices.ts';
@@ -56,8 +56,7 @@ export const patientCalls = {
   'patient.accept-doctor': acceptDoctor,
   'patient.end-doctor': endDoctor,
   'patient.guardians': guardians,
-  'patient.decline-guardian': declineGuardian,
-  'patient.seal-guardians': sealForGuardians,
+  'patient.renew-keys': renewKeys,
   'patient.end-ward': endWard,
   'patient.institution': institution,
   'patient.move': askToMove,

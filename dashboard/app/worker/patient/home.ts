@@ -9,7 +9,6 @@ import { recordsIn, visitsOf } from './visits.ts';
 import { openRequests } from '../request.ts';
 import { selfOf } from '../self.ts';
 import type { Self } from '../self.ts';
-import { recoveredWards } from '../recovering.ts';
 import { unreadMessages } from '../contact/unread.ts';
 import { adviceThreads, unreadIn } from '../contact/advice.ts';
 
@@ -61,15 +60,13 @@ async function waitingFor(self: Self): Promise<Pick<HomeView, 'requests' | 'assi
 }
 
 export async function countWaiting(context: WorkerContext): Promise<Record<string, number>> {
-  const [{ emergencies, requests, assignments }, unread, threads, wards] = await Promise.all([
+  const [{ emergencies, requests, assignments }, unread, threads] = await Promise.all([
     waitingFor(selfOf(context)),
     unreadMessages(context),
     adviceThreads(context),
-    wardsRecovered(selfOf(context)),
   ]);
   const own = context.signedIn().person.id;
   return {
-    '/patient/guardians': wards,
     '/patient/messages': unread,
     '/patient/sharing': unreadIn(threads.filter(({ patient }) => toHex(patient) === own)),
     '/patient/emergency': emergencies,
@@ -78,20 +75,10 @@ export async function countWaiting(context: WorkerContext): Promise<Record<strin
   };
 }
 
-/** Whether the list has entries. Most patients have none, and one read of the count settles that. */
-async function hasAny(
-  { client, patient, options }: Self,
-  list: 'emergencies-of' | 'wards-of',
-): Promise<boolean> {
-  const { get } = await client.read([listCountKey(list, patient)], options);
-  return readCount(get, list, patient) > 0;
-}
-
-const wardsRecovered = async (self: Self): Promise<number> =>
-  (await hasAny(self, 'wards-of')) ? recoveredWards(self) : 0;
-
 async function emergenciesNow(self: Self): Promise<number> {
-  if (!(await hasAny(self, 'emergencies-of'))) return 0;
+  // Most patients have none, and one read of the count settles that.
+  const { get } = await self.client.read([listCountKey('emergencies-of', self.patient)], self.options);
+  if (readCount(get, 'emergencies-of', self.patient) === 0) return 0;
   const notices = await self.client.emergencies.notices(self.options);
   return notices.filter(({ emergency: { phase } }) => phase === 'waiting' || phase === 'open').length;
 }

@@ -53,33 +53,29 @@ export const words = {
   'ties.guardian.mine': 'Who may act for me',
   'ties.guardian.mine.none': 'Nobody acts for you.',
   'ties.guardian.mine.text':
-    'A guardian opens your record, shares it, accepts doctors and erases, wherever you could, except for your devices and your account. Everything stands in the list of who has seen your data.',
+    'A guardian who has your keys can open and share your record and accept doctors. Your access history shows everything that they do.',
   'ties.guardian.mine.end':
-    'Only the guardian or an administrator of your institution ends it once it is confirmed. Ask the office.',
+    'To end a guardianship that you cannot reject here, ask your doctor or your institution.',
   'ties.guardian.wards': 'For whom I act',
   'ties.guardian.wards.none': 'You act for nobody.',
   'ties.guardian.wards.text': 'What you open here, this person reads in their list, with your account in it.',
   'ties.guardian.state.proposed': 'waits for a second administrator',
-  'ties.guardian.state.waiting': 'waits for the patient or a doctor',
+  'ties.guardian.state.waiting': 'waiting until {date}',
   'ties.guardian.state.active': 'acts',
   'ties.guardian.state.ended': 'ended',
   'ties.guardian.state.over': 'time is up',
   'ties.guardian.until': 'until {date}',
   'ties.guardian.since': 'last change on {date}',
   'ties.guardian.keys.none': 'This guardian has no keys yet: without them nothing opens.',
-  'ties.guardian.keys.older': 'This guardian does not open what is written now: give your keys anew.',
+  'ties.guardian.keys.older': 'This guardian cannot open new records until you renew your record’s keys.',
   'ties.guardian.keys.left': 'This former guardian still opens what is written now.',
-  'ties.guardian.seal': 'Give my keys anew',
+  'ties.guardian.seal': 'Renew my record’s keys',
   'ties.guardian.seal.text':
-    'To you, your doctors in charge and your guardians of now. What is written from then on is out of reach of who acted before; what was read stays read.',
-  'ties.guardian.decline': 'Refuse',
-  'ties.guardian.decline.title': 'Refuse this guardian?',
-  'ties.guardian.decline.text':
-    'The proposal ends. Administrators of your institution can propose somebody again.',
-  'ties.guardian.decline.action': 'Sign the refusal',
+    'The new keys go only to the doctors and guardians who have your keys now. Former guardians cannot open what is written afterwards.',
+  'ties.guardian.ward.erasure': 'View the requested erasure',
   'ties.guardian.ward.open': 'Open the record',
   'ties.guardian.ward.keys':
-    'You can not open the record yet. The patient gives the keys on their page of guardians, or a doctor in charge on the page “My patients”.',
+    'You cannot open the record until the patient or a doctor in charge gives you the keys. Show them the number on your “My account” page.',
   'ties.guardian.lay-down': 'Act no more',
   'ties.guardian.lay-down.title': 'Act for this person no more?',
   'ties.guardian.lay-down.text':
@@ -90,7 +86,7 @@ export const words = {
   'ties.guardian.ward.back': 'Back to the record',
   'ties.guardian.ward.all': 'Back to the guardians',
   'ties.guardian.ward.not': 'You do not act for this person now',
-  'ties.guardian.ward.not.text': 'The guardianship is not confirmed, was ended, or its time is up.',
+  'ties.guardian.ward.not.text': 'The guardianship has not started, was ended, or has expired.',
   'ties.guardian.office.title': 'Guardians',
   'ties.guardian.office.lead':
     'Who acts for patients of your institution. One administrator proposes, another one confirms; all institutions see who, and until when, and no reason.',
@@ -105,7 +101,7 @@ export const words = {
   'ties.guardian.office.confirm': 'Confirm',
   'ties.guardian.office.confirm.title': 'Confirm this guardian?',
   'ties.guardian.office.confirm.text':
-    'Look at the document that gives the right. With your signature {guardian} acts for {patient} wherever they could, until the time is up or somebody ends it.',
+    'Check the document that entitles {guardian} to act for {patient}. The list then shows when the guardianship starts. Only the patient or a doctor in charge can give the guardian the keys to the record.',
   'ties.guardian.office.end': 'End',
   'ties.guardian.office.end.title': 'End this guardianship?',
   'ties.guardian.office.end.text':

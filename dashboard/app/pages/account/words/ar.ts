@@ -26,7 +26,7 @@ export const words: Translation<typeof en> = {
   'account.notify.denied': 'لا يسمح المتصفح بذلك. يمكنك تغيير ذلك في إعداداته لهذا الموقع.',
   'account.mail': 'البريد الإلكتروني',
   'account.mail.text':
-    'تستطيع مؤسستك أن تراسلك عندما يكون لديك جديد هنا. لا تذكر رسائلها أبدا ما هو ولا عمّن هو.',
+    'تستطيع مؤسستك أن تراسلك عندما يكون لديك جديد هنا. لا تذكر رسائلها أبدا ما هو ولا عمّن هو. وأيا كانت المواضيع التي تختارها، تراسلك فورا عند استعادة حساب أو وصاية أو إيقاف أو طلب محو.',
   'account.mail.now': 'تصل الرسائل إلى',
   'account.mail.open': 'راسلوني',
   'account.mail.change': 'تغيير',
@@ -102,12 +102,6 @@ export const words: Translation<typeof en> = {
   'account.passphrase.changed': 'تغيرت عبارة المرور',
   'account.passphrase.changed.text':
     'من الآن لا تفتح حسابك إلا الجديدة. تبقى مفاتيح المرور ورمز الاستعادة صالحة.',
-  'account.taken.title': 'يجري نقل حسابك إلى مفاتيح جديدة',
-  'account.taken.text':
-    'بدأ مسؤول في مؤسستك استعادة لحسابك. إن كنت أنت من طلبها فلا تفعل شيئا. وإلا فأوقفها الآن واسأل المكتب. يمكن إتمامها ابتداء من',
-  'account.taken.stop': 'أوقفها: لم أكن أنا',
-  'account.taken.stopped': 'أُوقفت الاستعادة',
-  'account.taken.stopped.text': 'تبقى مفاتيحك مفاتيح هذا الحساب.',
   'account.passphrase.others': 'أنت مسجّل الدخول في مكان آخر أيضا.',
   'account.recovery.title': 'رمز الاستعادة',
   'account.recovery.about': 'شاهده مجددا وتدرّب بورقتك.',

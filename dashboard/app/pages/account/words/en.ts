@@ -26,7 +26,7 @@ export const words = {
     'The browser does not allow it. You can change that in its settings for this site.',
   'account.mail': 'E-mail',
   'account.mail.text':
-    'Your institution can write to you when something is new for you here. Its mails never say what, or about whom.',
+    'Your institution can write to you when something is new for you here. Its mails never say what, or about whom. Whatever topics you choose, it writes at once about a recovery, guardianship, suspension or requested erasure.',
   'account.mail.now': 'Mails go to',
   'account.mail.open': 'Write to me',
   'account.mail.change': 'Change',
@@ -97,12 +97,6 @@ export const words = {
   'account.passphrase.changed': 'The passphrase was changed',
   'account.passphrase.changed.text':
     'From now on only the new one opens your account. Passkeys and the recovery code go on.',
-  'account.taken.title': 'Somebody has asked to recover your account',
-  'account.taken.text':
-    'An administrator of your institution has started a recovery. If it was you who asked for it, do nothing. If not, stop it now, and ask the office. It can be finished from',
-  'account.taken.stop': 'Stop it: it was not me',
-  'account.taken.stopped': 'The recovery was stopped',
-  'account.taken.stopped.text': 'Your keys stay the ones of this account.',
   'account.passphrase.others': 'You are signed in elsewhere too.',
   'account.recovery.title': 'Recovery code',
   'account.recovery.about': 'See it again, and practise with your paper.',

@@ -322,6 +322,11 @@ export const words = {
   'administrator.recovery.open': 'Recoveries that run',
   'administrator.recovery.none': 'None.',
   'administrator.recovery.from': 'Can be finished from',
+  'administrator.recovery.disputed': 'Disputed: a doctor in charge or another institution must endorse it',
+  'administrator.recovery.endorse': 'Decide a disputed recovery for another institution',
+  'administrator.recovery.endorse.hint': 'Scan the person’s card, or paste their number.',
+  'administrator.recovery.endorse.none':
+    'This account has no disputed recovery that your institution can decide.',
   'administrator.recovery.finish': 'Finish it',
   'administrator.recovery.veto': 'Stop it',
   'administrator.recovery.limit': 'What a recovery gives back, and what not',

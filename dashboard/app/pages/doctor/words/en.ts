@@ -4,10 +4,6 @@ export const words = {
   'doctor.home.lead': 'What is new of your patients, and who waits for you.',
   'doctor.home.waiting': 'Waiting for you',
   'doctor.home.waiting.none': 'Nothing is waiting.',
-  'doctor.home.recovered': {
-    one: 'A patient’s account is being recovered: was it they who asked?',
-    other: '{count} patients’ accounts are being recovered: was it they who asked?',
-  },
   'doctor.home.answers': { one: '{count} answer from a colleague', other: '{count} answers from colleagues' },
   'doctor.home.requests': {
     one: '{count} request to see a patient’s data',
@@ -27,13 +23,11 @@ export const words = {
   },
   'doctor.seal.title': '{name} has new keys and can not open their record',
   'doctor.seal.text':
-    'Their institution recovered the account. Speak with the patient first, so that you know who has the new keys. Then open the record to these.',
-  'doctor.seal.action': 'Open the record to the new keys',
-  'doctor.seal.guardian': 'Somebody acts for {name}, and can not open the record',
-  'doctor.seal.guardian.text':
-    'Two administrators confirmed it. Open the record to the guardian when the patient can not do it.',
-  'doctor.seal.guardian.action': 'Open the record to the guardian',
-  'doctor.seal.working': 'giving the new keys access',
+    'Administrators recovered the account, and the network cannot tell who holds it now. Speak with the patient before you give the keys.',
+  'doctor.seal.warning':
+    'Whoever now holds the account of {name} gets the keys to the whole record, past and future. This cannot be undone. Continue only if the patient has confirmed to you, in person or on a call that you made, that they can sign in with the new keys.',
+  'doctor.seal.confirm': 'Give this account the whole record',
+  'doctor.seal.action': 'Give keys to the recovered account',
   'doctor.messages.title': 'Messages',
   'doctor.patient.message': 'Write a message',
   'doctor.home.work': 'Last seven days',

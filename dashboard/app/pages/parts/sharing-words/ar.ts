@@ -55,10 +55,6 @@ export const words: Translation<typeof en> = {
   'sharing.request.approve': 'اختر ما تشاركه',
   'sharing.request.refuse': 'رفض',
   'sharing.request.asked': 'ما طُلب منك',
-  'sharing.recovery.title': 'حساب {name} قيد الاستعادة',
-  'sharing.recovery.text':
-    'بدأتها الإدارة لمن يقول إنه فقد كل شيء. اسأل صاحب الحساب. إن كان الطلب منه فلا تفعل شيئا، وإلا فأوقفها: بعد سبعة أيام يأخذ الحساب المفاتيح الجديدة.',
-  'sharing.recovery.stop': 'أوقف الاستعادة',
   'sharing.request.reason': 'لماذا ترفض',
   'sharing.request.reason.hint': 'لا يقرؤه إلا من طلب.',
   'sharing.request.reason.wrong': 'اذكر سببا: يعرفه من طلب',

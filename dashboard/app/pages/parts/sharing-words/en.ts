@@ -55,10 +55,6 @@ export const words = {
   'sharing.request.approve': 'Choose what to share',
   'sharing.request.refuse': 'Refuse',
   'sharing.request.asked': 'What you were asked for',
-  'sharing.recovery.title': 'The account of {name} is being recovered',
-  'sharing.recovery.text':
-    'An administrator has started it for somebody who says that they lost everything. Ask the patient. If it was they, do nothing; if not, stop it: after seven days the account gets the new keys.',
-  'sharing.recovery.stop': 'Stop the recovery',
   'sharing.request.reason': 'Why you refuse',
   'sharing.request.reason.hint': 'Only who asked can read it.',
   'sharing.request.reason.wrong': 'Give a reason: who asked learns it',

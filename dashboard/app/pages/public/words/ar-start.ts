@@ -32,8 +32,6 @@ export const words: Translation<typeof en> = {
     'لا يستطيع هذا المتصفح أو مفتاح المرور هذا إعطاء مفتاح. استخدم عبارة المرور أو متصفحا أحدث.',
   'public.closed.refused.title': 'رُفض طلبك',
   'public.closed.refused': 'اسأل مكتب هذه المؤسسة عن السبب. لا يُحفظ لك شيء.',
-  'public.closed.suspended.title': 'هذا الحساب موقوف',
-  'public.closed.suspended': 'أغلقه مسؤول حاليا. سجلاتك آمنة. اسأل مكتب مؤسستك.',
   'public.closed.revoked.title': 'انتهى هذا الحساب',
   'public.closed.revoked': 'لا يمكن فتحه مجددا. اسأل مكتب مؤسستك.',
   'public.closed.unknown.title': 'لا تعرف الشبكة هذا الحساب',

@@ -31,9 +31,6 @@ export const words = {
     'This browser or this passkey can not give a key. Use your passphrase, or a newer browser.',
   'public.closed.refused.title': 'Your application was refused',
   'public.closed.refused': 'Ask the office of this institution for the reason. Nothing of yours is stored.',
-  'public.closed.suspended.title': 'This account is suspended',
-  'public.closed.suspended':
-    'An administrator has closed it for now. Your records are safe. Ask the office of your institution.',
   'public.closed.revoked.title': 'This account has ended',
   'public.closed.revoked': 'It can not be opened again. Ask the office of your institution.',
   'public.closed.unknown.title': 'The network does not know this account',

@@ -1,0 +1,164 @@
+import type { ComponentChildren } from 'preact';
+import { Agreed, Empty, Notice, Page as Frame, Time } from '../../design/index.ts';
+import { count } from '../../state/follow-waiting.ts';
+import { session } from '../../state/session.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useQuestion } from '../../state/use-question.ts';
+import type { Decision } from '../../worker/account/alert-calls.ts';
+import type { Alert } from '../../worker/account/alerts.ts';
+import { t } from '../../words/translate.ts';
+import { DecisionButton, DecisionQuestion } from '../parts/decision.tsx';
+import type { Proposal } from '../parts/decision.tsx';
+import { personText } from '../parts/names.ts';
+import { Ready } from '../parts/ready.tsx';
+
+interface Props<Kind extends Alert['kind'] = Alert['kind']> {
+  alert: Extract<Alert, { kind: Kind }>;
+  isOwn: boolean;
+  nameOf: (id: string) => string;
+  onAsk: (proposal: Proposal) => void;
+}
+
+/** What the user can object to or must decide. This is the only page that a suspended account sees. */
+export function Page() {
+  const state = useCall('account.alerts', undefined);
+  const { asked, ask, height, onClose, onDone } = useQuestion<Proposal>(() => {
+    state.reload();
+    void count();
+  });
+  const now = session.value;
+  const user = now.kind === 'signed-in' ? now.person : undefined;
+  return (
+    <Frame title={t('alerts.title')} lead={t('alerts.lead')}>
+      {user?.state === 'suspended' ? (
+        <Notice tone="halt" title={t('alerts.suspended')}>
+          <p>{t('alerts.suspended.text')}</p>
+        </Notice>
+      ) : null}
+      <Agreed height={height} />
+      <Ready state={state}>
+        {({ alerts, names }) =>
+          alerts.length === 0 ? (
+            <Empty title={t('alerts.none')} />
+          ) : (
+            <>
+              {alerts.map((alert) => (
+                <AlertNotice
+                  key={JSON.stringify(alert)}
+                  alert={alert}
+                  isOwn={alert.person === user?.id}
+                  nameOf={(id) => personText(names[id] ?? '', id)}
+                  onAsk={ask}
+                />
+              ))}
+            </>
+          )
+        }
+      </Ready>
+      {asked === undefined ? null : <DecisionQuestion proposal={asked} onClose={onClose} onDone={onDone} />}
+    </Frame>
+  );
+}
+
+function AlertNotice({ alert, ...props }: Props) {
+  switch (alert.kind) {
+    case 'recovery':
+      return <Recovery alert={alert} {...props} />;
+    case 'guardianship':
+      return <Guardianship alert={alert} {...props} />;
+    case 'erasure':
+      return <Erasure alert={alert} {...props} />;
+    case 'suspension':
+      return (
+        <Notice tone="wait" title={t('alerts.suspension', { name: props.nameOf(alert.person) })}>
+          <p>{t('alerts.suspension.text')}</p>
+        </Notice>
+      );
+  }
+}
+
+/** An alert with a button for each decision that is open to the user. */
+function Choice(
+  props: Omit<Proposal, 'decision'> & {
+    title: string;
+    decisions: (Decision | false)[];
+    onAsk: Props['onAsk'];
+    children: ComponentChildren;
+  },
+) {
+  const { title, decisions, children, ...shared } = props;
+  return (
+    <Notice tone="halt" title={title}>
+      {children}
+      <div class="actions">
+        {decisions.map(
+          (decision) => decision && <DecisionButton key={decision.act} decision={decision} {...shared} />,
+        )}
+      </div>
+    </Notice>
+  );
+}
+
+const Deadline = ({ label, atMs }: { label: string; atMs: number }) => (
+  <p>
+    {label} <Time atMs={atMs} />
+  </p>
+);
+
+function Recovery({ alert, isOwn, nameOf, onAsk }: Props<'recovery'>) {
+  const { person, key, state, objection, fingerprint } = alert;
+  const name = nameOf(person);
+  return (
+    <Choice
+      title={isOwn ? t('alerts.recovery.own') : t('alerts.recovery', { name })}
+      decisions={[
+        objection !== 'none' && { act: `${objection}-recovery`, person },
+        alert.mayEndorse && { act: 'endorse-recovery', person, key },
+      ]}
+      {...{ name, fingerprint, onAsk }}
+    >
+      <p>{t(`alerts.recovery.${state}`)}</p>
+      {state === 'disputed' ? null : <Deadline label={t('alerts.from')} atMs={alert.fromMs} />}
+    </Choice>
+  );
+}
+
+function Guardianship({ alert, isOwn, nameOf, onAsk }: Props<'guardianship'>) {
+  const { person, guardian, state } = alert;
+  const name = nameOf(isOwn ? guardian : person);
+  return (
+    <Choice
+      title={t(isOwn ? 'alerts.guardianship.own' : 'alerts.guardianship', { name })}
+      decisions={[
+        alert.mayObject && { act: 'end-guardian', person, guardian },
+        alert.mayAccept && { act: isOwn ? 'accept-guardian' : 'vouch-guardian', person, guardian },
+      ]}
+      {...{ name, onAsk }}
+    >
+      <p>{t(`alerts.guardianship.${state}`)}</p>
+      {state === 'waiting' ? <Deadline label={t('alerts.guardianship.from')} atMs={alert.fromMs} /> : null}
+    </Choice>
+  );
+}
+
+function Erasure({ alert, isOwn, nameOf, onAsk }: Props<'erasure'>) {
+  const { person, records } = alert;
+  const [name, by] = [nameOf(person), nameOf(alert.by)];
+  return (
+    <Choice
+      title={isOwn ? t('alerts.erasure.own') : t('alerts.erasure', { name })}
+      decisions={[
+        { act: 'cancel-erasure', person },
+        alert.mayComplete && { act: 'complete-erasure', person, records },
+      ]}
+      {...{ name, onAsk }}
+    >
+      <p>
+        {records === null
+          ? t('alerts.erasure.account', { by })
+          : t('alerts.erasure.records', { by, number: records.length })}
+      </p>
+      <Deadline label={t('alerts.from')} atMs={alert.fromMs} />
+    </Choice>
+  );
+}

@@ -1,0 +1,52 @@
+import { useState } from 'preact/hooks';
+import { Agreed, Panel, TextField } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useQuestion } from '../../state/use-question.ts';
+import { t } from '../../words/translate.ts';
+import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
+import { DecisionButton, DecisionQuestion } from '../parts/decision.tsx';
+import type { Proposal } from '../parts/decision.tsx';
+import { Ready } from '../parts/ready.tsx';
+import { whoText } from './who.tsx';
+
+/** Decides a disputed recovery for somebody of another institution. */
+export function EndorseRecovery() {
+  const [text, setText] = useState('');
+  const { asked, ask, height, onClose, onDone } = useQuestion<Proposal>(() => setText(''));
+  const person = numberIn(text);
+  return (
+    <Panel title={t('administrator.recovery.endorse')}>
+      <TextField
+        name="disputed-account"
+        label={t('account.number')}
+        hint={t('administrator.recovery.endorse.hint')}
+        value={text}
+        onInput={setText}
+        lengthMax={SCANNED_LENGTH_MAX}
+      />
+      {person === '' ? null : <Found person={person} onAsk={ask} />}
+      <Agreed height={height} />
+      {asked === undefined ? null : <DecisionQuestion proposal={asked} onClose={onClose} onDone={onDone} />}
+    </Panel>
+  );
+}
+
+function Found({ person, onAsk }: { person: string; onAsk: (proposal: Proposal) => void }) {
+  const state = useCall('administrator.disputed-recovery', { person });
+  return (
+    <Ready state={state}>
+      {(found) =>
+        found === null ? (
+          <p class="soft">{t('administrator.recovery.endorse.none')}</p>
+        ) : (
+          <DecisionButton
+            decision={{ act: 'endorse-recovery', person, key: found.key }}
+            name={whoText(found.person)}
+            fingerprint={found.fingerprint}
+            onAsk={onAsk}
+          />
+        )
+      }
+    </Ready>
+  );
+}

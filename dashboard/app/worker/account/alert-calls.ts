@@ -1,0 +1,88 @@
+import { equalBytes, fromHex, toHex } from '#crypto';
+import { ClientError, writeOwnerOnce } from '#node/client';
+import type { Submitted } from '#node/client';
+import { optionsOf } from '../call-options.ts';
+import type { WorkerContext } from '../context.ts';
+import { idOf } from '../directory.ts';
+import { wardOf } from '../doctor/ward.ts';
+import { personOrNothing } from '../record/person.ts';
+import { alertsOf, countAlerts } from './alerts.ts';
+import type { Alert } from './alerts.ts';
+
+/** Ids and keys are hex; `person` is whom the decision is about. */
+export type Decision = { person: string } & (
+  | { act: 'stop-recovery' | 'hold-recovery' | 'request-erasure' | 'cancel-erasure' }
+  | { act: 'endorse-recovery'; key: string }
+  | { act: 'accept-guardian' | 'vouch-guardian' | 'end-guardian'; guardian: string }
+  | { act: 'complete-erasure'; records: string[] | null }
+);
+
+export const alertCalls = {
+  'account.alert-count': countAlerts,
+  'account.alerts': async (context: WorkerContext) => {
+    const alerts = await alertsOf(context);
+    return { alerts, names: await namesIn(context, alerts) };
+  },
+  'account.decide': async (context: WorkerContext, decision: Decision) => {
+    const { height } = await decide(context, decision);
+    return { height };
+  },
+};
+
+/** Names by id, as far as the user may know them. A suspended account can read none. */
+async function namesIn(context: WorkerContext, alerts: readonly Alert[]): Promise<Record<string, string>> {
+  const { client, person: user } = context.signedIn();
+  const options = optionsOf(context);
+  const names: Record<string, string> = { [user.id]: user.name };
+  if (user.state === 'suspended') return names;
+  for (const person of new Set(alerts.map((alert) => alert.person))) {
+    if (user.role === 'doctor' && person !== user.id) {
+      const ward = wardOf(context, person);
+      names[person] = (
+        await personOrNothing({ ...ward, options: { ...ward.options, reports: 'openings' } })
+      ).name;
+      continue;
+    }
+    for (const one of await client.guardians.of(idOf(person), options)) {
+      const guardian = toHex(one.guardian);
+      if (person !== user.id && guardian !== user.id) continue;
+      // The administrators store this name, and must not be able to hide an alert by withholding it.
+      names[person === user.id ? guardian : person] = await client.guardians
+        .otherName(one, options)
+        .catch(() => '');
+    }
+  }
+  return names;
+}
+
+async function decide(context: WorkerContext, decision: Decision): Promise<Submitted> {
+  const { client } = context.signedIn();
+  const [person, options] = [idOf(decision.person), optionsOf(context)];
+  switch (decision.act) {
+    case 'stop-recovery':
+    case 'hold-recovery':
+      return await client.recoveries.veto(person, options);
+    case 'endorse-recovery': {
+      const recovery = await client.recoveries.find(person, options);
+      if (recovery === undefined || !equalBytes(recovery.keys.sign, fromHex(decision.key)))
+        throw new ClientError('not-found', { what: 'recovery' });
+      return await client.recoveries.endorse(recovery, options);
+    }
+    case 'accept-guardian':
+      // The guardian's pages take the patient's name from the record.
+      await writeOwnerOnce(client, client.keys.id, options);
+      return await client.guardians.accept(idOf(decision.guardian), options);
+    case 'vouch-guardian':
+      return await client.guardians.vouch(person, idOf(decision.guardian), options);
+    case 'end-guardian':
+      return await client.guardians.end(person, idOf(decision.guardian), options);
+    case 'request-erasure':
+      return await client.erasure.request(person, 'person', options);
+    case 'cancel-erasure':
+      return await client.erasure.cancel(person, options);
+    case 'complete-erasure':
+      return decision.records === null
+        ? await client.erasure.erasePerson(person, options)
+        : await client.erasure.erase(person, decision.records.map(idOf), options);
+  }
+}
