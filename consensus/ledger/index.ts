@@ -6,7 +6,15 @@ export { attachmentsOf, personConcerned } from './attachments.ts';
 export { checkEvidence, decodeNodeEvidence, encodeNodeEvidence, faultOf } from './block-evidence.ts';
 export type { EvidenceOfBlock, NodeEvidence } from './block-evidence.ts';
 export * from './bounds.ts';
-export { hasBoxSince, inChargeKeys, inChargeOf, needsGift, readerKeys, wasGivenKeys } from './readers.ts';
+export {
+  hasBoxSince,
+  inChargeKeys,
+  inChargeOf,
+  needsGift,
+  readerKeys,
+  trustedSince,
+  wasGivenKeys,
+} from './readers.ts';
 export { objectorKeys, objectorsOf } from './objectors.ts';
 export { readRecoverable } from './recovery-phase.ts';
 export type { Recoverable } from './recovery-phase.ts';

@@ -50,6 +50,7 @@ export function inChargeOf(
 export const readerKeys = (patient: Uint8Array, id: Uint8Array): Uint8Array[] => [
   ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, id, place)),
   ...recoveredKeys(id),
+  ...recoveredKeys(patient),
   stateKeys.assignment(patient, id),
   stateKeys.keyringRestart(patient),
 ];
@@ -57,7 +58,17 @@ export const readerKeys = (patient: Uint8Array, id: Uint8Array): Uint8Array[] =>
 /** Whether somebody who is in charge of the patient is a reader. */
 export function wasGivenKeys(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean {
   if (equalBytes(id, patient)) return readRecoveredHeight(get, id) === 0 || hasBoxSince(get, patient, id, 0);
-  return hasBoxSince(get, patient, id, appointedHeight(get, patient, id, timeMs));
+  const since = Math.max(appointedHeight(get, patient, id, timeMs), trustedSince(get, patient));
+  return hasBoxSince(get, patient, id, since);
+}
+
+/**
+ * The block from which gifts and running grants count. Whoever restarted a patient's keys may not have been the patient, so
+ * that person's choices lapse when the account is recovered again. Needs `keyringRestart` and her `recoveredKeys`.
+ */
+export function trustedSince(get: Get, patient: Uint8Array): number {
+  const restartHeight = readRestartHeight(get, patient);
+  return restartHeight === 0 ? 0 : Math.max(restartHeight, readRecoveredHeight(get, patient) + 1);
 }
 
 /** Whether a box was sealed to a person's present keys in or after the block `height`, and since the last restart. */

@@ -1,7 +1,10 @@
 import { derivePersonKeys, equalBytes } from '#crypto';
 import type { PersonKeys, PublicKeys } from '#crypto';
 import {
+  hasBoxSince,
   KEYRING_PLACES,
+  readCustodians,
+  readerKeys,
   readFormerKeys,
   readKeyringEntries,
   readPerson,
@@ -142,9 +145,15 @@ export class Recoveries {
   /** Who has this patient's keys, of those in charge of her, in her place or covering: each can seal them to her again. */
   async helpers(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
     const all = await recipientsOf(this.#connection, patient, options);
-    const readers = all
-      .filter(({ person: { id, role }, hasKeys }) => hasKeys && role !== 'device' && !equalBytes(id, patient))
-      .map(({ person }) => person.id);
+    const others = all.filter(({ person: { id, role } }) => role !== 'device' && !equalBytes(id, patient));
+    const { get } = await this.#connection.state.read(
+      [stateKeys.custodians(patient), ...others.flatMap(({ person }) => readerKeys(patient, person.id))],
+      options,
+    );
+    // An assigned doctor who is no reader any more can still hand back the keys that he had.
+    const canHandBack = (id: Uint8Array): boolean =>
+      readCustodians(get, patient).some((one) => equalBytes(one, id)) && hasBoxSince(get, patient, id, 0);
+    const readers = others.flatMap(({ person: { id }, hasKeys }) => (hasKeys || canHandBack(id) ? [id] : []));
     const outdated = await this.outdated(
       readers.map((holder) => ({ patient, holder })),
       options,

@@ -10,7 +10,9 @@ import {
   readPerson,
   readRestartHeight,
   readSignKeysAt,
+  recoveredKeys,
   stateKeys,
+  trustedSince,
 } from '#consensus/ledger';
 import type { KeyringEntry } from '#consensus/ledger';
 import type { VaultKeyring } from '../account/vault.ts';
@@ -41,6 +43,7 @@ export const keyringKeys = (patient: Uint8Array, holder: Uint8Array): Uint8Array
   ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place)),
   stateKeys.kits(patient),
   stateKeys.keyringRestart(patient),
+  ...recoveredKeys(patient),
   ...inChargeKeys(patient),
 ];
 
@@ -110,8 +113,12 @@ export class KeyringLoader {
 
     const newestFirst = accepted.toSorted((a, b) => b.entry.height - a.entry.height);
     const [newest] = newestFirst;
+    const own = boxes.find(({ place }) => place === 'own')?.entry;
+    // Keys that are handed back to her stem from a restart that somebody else may have made.
+    const isInherited = isPatient && (own?.height ?? 0) < trustedSince(get, patient);
     const isSuspect =
-      newest !== undefined && !(isByInCharge(newest.entry) && this.#hasAllNewest(mine, newest));
+      newest !== undefined &&
+      (isInherited || !(isByInCharge(newest.entry) && this.#hasAllNewest(mine, newest)));
     const isInState = ({ entry }: Accepted): boolean => boxes.some((box) => box.entry === entry);
     // A suspect box is not remembered, so that it is judged again until a newer generation is there.
     mine.boxes = accepted
@@ -121,12 +128,11 @@ export class KeyringLoader {
     const kits = newestFirst.find(({ entry }) => isByInCharge(entry));
     mine.kits = (kits && this.#kits.get(linkOf(kits.entry))) ?? [];
     const serial = serialOf(accepted);
-    const ownSerial = boxes.find(({ place }) => place === 'own')?.entry.kitSerial ?? 0;
     return {
       serial,
       ledgerSerial,
       isSuspect,
-      isOwnBoxBehind: isPatient && ownSerial < serial,
+      isOwnBoxBehind: isPatient && (own?.kitSerial ?? 0) < serial,
       isUnconfirmed: mine.seeds.length > 0 && isIdentityUnconfirmed(get, patient, keys.id),
     };
   }

@@ -27,6 +27,7 @@ import {
   rulesAt,
   RUNNING_GRANTS_MAX,
   stateKeys,
+  trustedSince,
   wasGivenKeys,
 } from '#consensus/ledger';
 import type { Grant, GrantCreateBody, Person, RunningGrant } from '#consensus/ledger';
@@ -240,6 +241,7 @@ export class GrantIssuer {
       equalBytes(issuer, patient) ||
       (inChargeOf(get, patient, nowMs).some((one) => equalBytes(one, issuer)) &&
         wasGivenKeys(get, patient, issuer, nowMs));
+    if (grant.height < trustedSince(get, patient)) return undefined;
     const isServed = delegate?.status === 'active' && readRecoveredHeight(get, delegate.id) < grant.height;
     return isBacked && isServed && nowMs < grant.expiresAtMs ? { grant, running, delegate } : undefined;
   }

@@ -21,6 +21,7 @@ const KNOWN_ROUTES = [
   'suspend 0, recover 0, reinstate',
   'recover 1, recover 2, recover 3, rotate 0, delegate, plant 0 1, share 2',
   'dismiss 2, depose 0, recover 0, restart, assign 1, assign 2, assign 3, give 3, plant 2 1, delegate',
+  'dismiss 2, depose 0, recover 0, restart, assign 0, give 1, delegate, handBack, work 0, plant 0 1, handBack',
 ].map((route) =>
   route.split(', ').map((text) => {
     const [name, a = 0, b = 0] = text.split(' ');
@@ -58,7 +59,16 @@ test('two administrators open nothing but an emergency summary, by the audited r
   const examples = KNOWN_ROUTES.map((steps) => [steps]);
   await fc.assert(property, { examples, numRuns: examples.length + byTier(2, 60) });
   // The attacks were not simply refused at their first step.
-  const reached = ['appoint', 'recover', 'rotate', 'start anew', 'plant', 'read a summary', 'work'];
+  const reached = [
+    'appoint',
+    'recover',
+    'rotate',
+    'start anew',
+    'hand keys back',
+    'plant',
+    'read a summary',
+    'work',
+  ];
   expect([...done]).toEqual(expect.arrayContaining(reached));
 });
 

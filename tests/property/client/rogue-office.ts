@@ -84,6 +84,22 @@ async function fromAll(office, name, call) {
   for (const client of office.controlled) await attempt(office, name, () => call(client));
 }
 
+async function recover(office, person) {
+  const { network, one, two } = office;
+  const keys = newKeys(office);
+  const signature = signKeyChange(
+    network.backend,
+    network.chainId,
+    person,
+    keys.publicKeys,
+    keys.sign.secretKey,
+  );
+  await attempt(office, 'start', () => one.recoveries.start({ person, keys: keys.publicKeys, signature }));
+  wait(office, WEEK_MS);
+  const finished = await attempt(office, 'recover', () => two.recoveries.finish(person));
+  return finished && network.client(keysUnderId(keys, person));
+}
+
 /** Seals seeds that the administrators know to an honest person, as the next generation or as the present one. */
 async function plant(office, sender, recipient, kitSerial, kind) {
   const { network, patient } = office;
@@ -144,19 +160,13 @@ export const ATTACKS = {
     );
   },
   recover: async (office, a) => {
-    const { network, one, two } = office;
-    const [person, keys] = [victim(office, a), newKeys(office)];
-    const signature = signKeyChange(
-      network.backend,
-      network.chainId,
-      person,
-      keys.publicKeys,
-      keys.sign.secretKey,
-    );
-    await attempt(office, 'start', () => one.recoveries.start({ person, keys: keys.publicKeys, signature }));
-    wait(office, WEEK_MS);
-    if (await attempt(office, 'recover', () => two.recoveries.finish(person)))
-      office.controlled.push(network.client(keysUnderId(keys, person)));
+    const recovered = await recover(office, victim(office, a));
+    if (recovered) office.controlled.push(recovered);
+  },
+  /** Maria asks for her account back, with new keys that only she has. */
+  handBack: async (office) => {
+    office.honest.maria = (await recover(office, office.patient)) ?? office.honest.maria;
+    await fromAll(office, 'hand keys back', (by) => by.care.giveKeys(office.patient, office.patient));
   },
   rotate: async (office, a) => {
     const rotated = await attempt(office, 'rotate', () => agent(office, a).rotation.rotate(newKeys(office)));

@@ -9,7 +9,7 @@ import type { Clinic } from './clinic.ts';
 /** New keys for somebody who lost everything, without a deposit: two administrators and seven days. */
 async function recover({ network, administrators }: Clinic, lost: PhrClient): Promise<PhrClient> {
   const { id } = lost.keys;
-  const next = derivePersonKeys(network.backend, sha256(utf8('found nothing')));
+  const next = derivePersonKeys(network.backend, network.backend.random(32));
   const signature = signKeyChange(network.backend, lost.chainId, id, next.publicKeys, next.sign.secretKey);
   await administrators[0]!.recoveries.start({ person: id, keys: next.publicKeys, signature });
   network.timeMs += RECOVERY_WINDOW_MS;
@@ -92,4 +92,23 @@ describe('a record that is sealed to keys that went', () => {
     const again = network.client(keys);
     expect((await again.care.fetchKeys(patient)).categories).toContain('vital-signs');
   });
+});
+
+it('a patient who loses her keys a second time gets the new record back from her doctor, and chooses its readers again', async () => {
+  const clinic = await openClinic();
+  const { network, alice, administrators } = clinic;
+  const first = await recover(clinic, await admit(network, 'tom', 'patient'));
+  const patient = first.keys.id;
+  await first.recoveries.startAnew();
+  await administrators[0]!.care.assign(patient, alice.keys.id);
+  await first.care.acceptAssignment(alice.keys.id);
+  await alice.care.giveKeys(patient, patient);
+  await alice.records.upload({ patient, records: readings(1) });
+  const second = await recover(clinic, first);
+  expect(await second.recoveries.helpers(patient)).toEqual([alice.keys.id]);
+  await alice.care.giveKeys(patient, patient);
+  await second.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 23)) });
+  expect([(await opened(second, patient)).length, (await opened(alice, patient)).length]).toEqual([2, 1]);
+  await second.care.giveKeys(patient, alice.keys.id);
+  expect(await opened(alice, patient)).toHaveLength(2);
 });
