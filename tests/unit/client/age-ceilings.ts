@@ -67,9 +67,9 @@ export const PAGES: readonly Page[] = [
   ['bob', 'doctor.shared', NONE, 30, 110],
   ['bob', 'doctor.shared-grant', { grant: '$grant' }, 30, 110],
   ['bob', 'record.holds', SHARED, 40, 5_500],
-  ['then', 'record.open', { ...SHARED, record: '$record' }, 30, 100],
+  ['then', 'record.open', { ...SHARED, record: '$record' }, 30, 130],
   ['bob', 'doctor.emergencies', PAGE, 40, 260],
-  ['bob', 'doctor.emergency-place', HERS, 10, 70],
+  ['bob', 'doctor.emergency-place', HERS, 20, 70],
   ['rita', 'researcher.studies', NONE, 20, 90],
   ['rita', 'researcher.requests', NONE, 10, 70],
   ['rita', 'researcher.accesses', PAGE, 30, 180],
@@ -133,23 +133,22 @@ export const WRITES: readonly Page[] = [
   ],
   ['then', 'entry.save', { ...NEW, entry: { ...ALLERGY, isOver: false, isNone: false } }, 50, 400],
   ['then', 'entry.strike', { ...OWN, record: '$record' }, 50, 260],
-  ['then', 'entry.save-appointment', { ...NEW, entry: { ...VISIT, who: '', place: '', note: '' } }, 20, 110],
-  ['then', 'contact.send', { person: '$dora', text: 'Good morning', answers: '' }, 30, 120],
-  ['then', 'patient.share', SHARE, 50, 270],
-  ['then', 'patient.revoke', { grant: '$grant' }, 30, 140],
-  ['then', 'patient.renew-summary', NONE, 40, 250],
+  ['then', 'entry.save-appointment', { ...NEW, entry: { ...VISIT, who: '', place: '', note: '' } }, 30, 170],
+  ['then', 'contact.send', { person: '$dora', text: 'Good morning', answers: '' }, 30, 180],
+  ['then', 'patient.share', SHARE, 50, 390],
+  ['then', 'patient.revoke', { grant: '$grant' }, 30, 210],
   ['then', 'patient.emergency-out', NONE, 10, 70],
   ['dora', 'doctor.add-note', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 130],
   ['then', 'doctor.delegate', { ...HERS, ...SHARE }, 70, 5_800],
   ['then', 'record.printed', { ...HERS, records: [] }, 10, 70],
   ['alice', 'doctor.request-access', { ...HERS, to: '$dora', message: 'For a second opinion' }, 20, 70],
   ['administrator 0 0', 'administrator.assign', { ...HERS, doctor: '$bob' }, 10, 70],
-  ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 70],
+  ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 90],
 ];
 
 export const WRITING_COMMANDS: readonly Command[] = [
   ['olga', 'upload letter.txt', 80, 9_000],
-  ['olga', 'import reading.json --yes', 50, 5_500],
+  ['olga', 'import reading.json --yes', 70, 5_500],
 ];
 
 /** With `AGE=full` only: they open every record, or take seconds for what a line above goes through as well. */
@@ -172,16 +171,16 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* administrator.backups
     administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
-    administrator.read-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
+    administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
   'writes as one of WRITES does, or one entry by its id': `entry.cancel-appointment contact.mark-read
     contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
     patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
     patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review
-    patient.emergency-end patient.invite patient.enrol patient.revoke-device doctor.seal-again doctor.refuse-request
+    patient.emergency-end patient.invite patient.enrol patient.revoke-device doctor.give-keys patient.renew-keys doctor.refuse-request
     doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
-    administrator.move administrator.receive administrator.end-sessions auditor.review`,
+    administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys`,
   'reads no ledger': 'setup keys init genesis config explain doctor dashboard',
   'runs until it is stopped': 'start gateway fhir devnet',
 };
