@@ -17,12 +17,6 @@ let token: string;
 const signOutButton = (page: Page) => page.getByRole('button', { name: say('shell.sign-out') });
 const keptAccount = (page: Page) => page.evaluate(() => localStorage.getItem('phr-session'));
 
-/** Leaves the page first: the simulated outage ends while a tab closes, and the page would use that moment. */
-async function closeOffline(page: Page): Promise<void> {
-  await page.goto('about:blank');
-  await page.close();
-}
-
 /** Asks the node with the session that the browser had, as somebody who copied its cookie would. */
 const statusOfSession = async (): Promise<number> => {
   const headers = { authorization: `Bearer ${token}` };
@@ -53,12 +47,17 @@ afterEach(() => context.close());
 describe('at a shared computer', () => {
   it('a sign-out without a network closes every tab, and the next page ends the session', async () => {
     await context.setOffline(true);
+    // The simulated outage is lifted while a tab closes, and a keepalive request then reaches the node.
+    for (const page of [first, second])
+      await page.evaluate(() => {
+        window.fetch = () => Promise.reject(new TypeError('offline'));
+      });
     await signOutButton(first).click();
-    await closeOffline(first);
+    await first.close();
     await second.waitForURL((url) => url.pathname === '/');
     await signOutButton(second).waitFor({ state: 'detached' });
     expect(await keptAccount(second)).toBeNull();
-    await closeOffline(second);
+    await second.close();
     expect(await statusOfSession()).toBe(200);
     await context.setOffline(false);
     await (await context.newPage()).goto('/');
