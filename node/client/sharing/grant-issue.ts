@@ -78,8 +78,11 @@ export class GrantIssuer {
     const { backend, keys, submission, vault } = this.#connection;
     const { patient, expiresAtMs, purpose } = init;
     const keywords = keywordsOfLetter(init.letter ?? {});
-    await this.#keyrings.loadToSeal(patient, options);
+    const mine = await this.#keyrings.loadToSeal(patient, options);
     const delegate = await this.#keyrings.person(init.delegate, options);
+    // A category that gets its first record later needs its seed now.
+    if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, CATEGORIES);
+    if (!mine.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
     const { condition, seed } = await this.#plan(init, options);
     const serial = this.#keyrings.kitSerial(patient);
     const { names, emptyAtHeight } = await compartmentsUpTo(
@@ -134,7 +137,7 @@ export class GrantIssuer {
     init: GrantInit,
     options: CallOptions,
   ): Promise<{ condition: GrantCondition; seed?: Uint8Array }> {
-    const { genesis, keys, state } = this.#connection;
+    const { genesis, state } = this.#connection;
     const { patient, categories, includeNew } = init;
     const further = init.further ?? [];
     if (!(includeNew ?? init.purpose === TREATMENT)) return { condition: [init, ...further] };
@@ -149,11 +152,7 @@ export class GrantIssuer {
     const isFull = readRunningGrants(get, patient, nowMs).length >= RUNNING_GRANTS_MAX;
     if (rulesAt(get, height + 1) < RULES.runningGrants || (isFull && includeNew !== true))
       return { condition };
-    const mine = this.#keyrings.remembered(patient);
-    // A category that gets its first record later needs its seed now.
-    if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, CATEGORIES);
-    if (!mine.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
-    const newest = newestSeed(mine.seeds, CONDITION_CATEGORY);
+    const newest = newestSeed(this.#keyrings.remembered(patient).seeds, CONDITION_CATEGORY);
     return newest === undefined ? { condition } : { condition, seed: newest.seed };
   }
 

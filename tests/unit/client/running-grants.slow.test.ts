@@ -251,3 +251,20 @@ describe('a share that does not follow the keys', () => {
     expect(await bobReads()).toEqual({ texts: ['before'], complete: false, gap: 'share-outdated' });
   });
 });
+
+it('a fixed share covers a category that gets its first record afterwards', async () => {
+  const { network, bob } = await openClinic();
+  const tom = await admit(network, 'tom', 'patient');
+  const patient = tom.keys.id;
+  await tom.records.upload({ patient, records: [result('before')] });
+  const { grant } = await tom.sharing.grant({
+    patient,
+    delegate: bob.keys.id,
+    categories: ['laboratory', 'condition'],
+    months: [NOVEMBER],
+    purpose: 'HRESCH',
+    expiresAtMs: network.timeMs + DAY_MS,
+  });
+  await tom.records.upload({ patient, records: [result('after', NOVEMBER, 'condition')] });
+  expect((await bob.sharing.search({ grant, keywords: '*' })).hits).toHaveLength(2);
+});
