@@ -166,7 +166,9 @@ describe("an auditor's calls", () => {
     expect(lines).toEqual(
       hers.lines.filter(({ kind }) => kind !== 'record.anchor' && kind !== 'emergency.confirm'),
     );
-    expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(hers.found - lines.length);
+    expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(
+      hers.lines.filter(({ kind }) => kind === 'record.anchor').length,
+    );
     expect((await page({ concerning: 'QUÍST dora' })).found).toBe(3);
     expect((await page({ concerning: 'Dr. Dora Quist' })).found).toBe(3);
     const signed = await page({ concerning: 'Dora Quist', isSigner: true });
