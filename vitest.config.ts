@@ -10,7 +10,7 @@ const LONG = 'tests/{unit,property}/**/*.long.test.ts';
 /** Tests that only Vite can load: they use JSX, the worker's address or a mocked module. */
 const VITE = 'tests/unit/**/*.vite.test.ts';
 /** The files of one worker share their modules, because loading them costs more than most tests do. */
-const SHARED = { isolate: false, setupFiles: ['tests/leave-no-trace.ts'] };
+const SHARED = { isolate: false, setupFiles: ['tests/reset-globals.ts'] };
 
 const project = (name: string, extra: object = {}) => ({
   test: {
@@ -41,7 +41,7 @@ export default defineConfig({
       project('sim', SHARED),
       project('gates'),
       project('network', { ...SHARED, fileParallelism: false }),
-      project('e2e', { ...SHARED, fileParallelism: false, globalSetup: 'tests/e2e/shared-network.ts' }),
+      project('e2e', { ...SHARED, fileParallelism: false, globalSetup: 'tests/e2e/support/global-setup.ts' }),
     ],
   },
 });

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { DIST, loadAssets, servedFiles, SERVICE_WORKER_PATH } from './assets.ts';
-import { releaseOf } from './release.ts';
+import { releaseOf } from './build-manifest.ts';
 import { assertNoCycle, noteChunks } from './build-chunks.ts';
 import type { Chunks } from './build-chunks.ts';
 
@@ -17,11 +17,12 @@ const INPUTS = [
   'dashboard/build.ts',
   'dashboard/build-chunks.ts',
   'dashboard/assets.ts',
-  'dashboard/release.ts',
+  'dashboard/build-manifest.ts',
   'crypto',
   'consensus',
-  'node/client',
-  'node/records',
+  'node/api',
+  'client/sdk',
+  'client/clinical',
   'package.json',
   'package-lock.json',
 ];

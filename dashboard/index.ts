@@ -3,9 +3,9 @@
  *
  * It sees the node through NodeServices alone and holds no key of a person and no plaintext.
  */
-export { ROUTE_TEXTS } from './api/route-texts.ts';
+export { ROUTE_TEXTS } from './api/route-summaries.ts';
 export { createDashboard } from './server.ts';
-export { createMonitor } from './monitor.ts';
+export { createMonitor } from './metrics-server.ts';
 export { DASHBOARD_ERROR_CODES, DEFAULT_LIMITS, DashboardError } from './options.ts';
 export type {
   Answered,

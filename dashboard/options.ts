@@ -1,6 +1,6 @@
 import type { Backend } from '#crypto';
 import type { CertificateFiles, NodeServices } from '#node/services';
-import type { MailOptions } from './mail/mail-server.ts';
+import type { MailOptions } from './mail/smtp-client.ts';
 
 /** Time as an injected capability: tests own it, sessions and limits hang on it. */
 export interface Clock {

@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { withEnvironment } from './settings.ts';
+import { withEnvironment } from './config-environment.ts';
 
-export { createNodeKeyFile, NodeKeyError, readNodeKeyFile, takeUnusedMark } from './cli/node-key.ts';
-export type { NodeKey, NodeKeyErrorCode } from './cli/node-key.ts';
-export { settingsOf } from './settings.ts';
+export { createNodeKeyFile, NodeKeyError, readNodeKeyFile, takeUnusedMark } from './node-key.ts';
+export type { NodeKey, NodeKeyErrorCode } from './node-key.ts';
+export { settingsOf } from './config-environment.ts';
 
 /**
  * The configuration of one node: a JSON file and the environment over it, parsed once to a frozen object. Nothing else

@@ -2,8 +2,8 @@ import { equalBytes } from '#crypto';
 import { hashHeader, quorum } from '#consensus';
 import { readGrantIds } from '#consensus/ledger';
 import { toHex } from '#crypto';
-import type { LostPart, NodeStatus } from '#node/client';
-import { ownBoxes } from '#node/copies';
+import type { LostPart, NodeStatus } from '#client/sdk';
+import { ownBoxes } from '#node/replication';
 import {
   PROXY_CONCURRENT_MAX,
   PROXY_PROTOCOL,
@@ -29,18 +29,18 @@ import {
 } from '#node/services';
 import type { NodeServices } from '#node/services';
 import { isChoreHeight, lockDirectory } from '#storage';
-import { EventHub } from './event-hub.ts';
-import { EVIDENCE_TOPIC } from './evidence-relay.ts';
-import { memberOf } from './member.ts';
-import type { Member, NodeInit } from './member.ts';
-import { lostParts, setDamagedAccountsAside } from './lost-parts.ts';
-import { openParts } from './parts.ts';
-import type { Parts } from './parts.ts';
-import type { Peer } from './roster.ts';
-import { RULES_CONCURRENT_MAX, RULES_MESSAGE_BYTES_MAX, RULES_PROTOCOL } from './rules-talk.ts';
-import { statusOf } from './status.ts';
+import { EventHub } from './monitoring/event-bus.ts';
+import { EVIDENCE_TOPIC } from './evidence/evidence-relay.ts';
+import { memberOf } from './startup/node-context.ts';
+import type { Member, NodeInit } from './startup/node-context.ts';
+import { lostParts, setDamagedAccountsAside } from './startup/data-loss-check.ts';
+import { openParts } from './startup/components.ts';
+import type { Parts } from './startup/components.ts';
+import type { Peer } from './network/roster.ts';
+import { RULES_CONCURRENT_MAX, RULES_MESSAGE_BYTES_MAX, RULES_PROTOCOL } from './network/version-exchange.ts';
+import { statusOf } from './monitoring/status.ts';
 
-export type { NodeInit } from './member.ts';
+export type { NodeInit } from './startup/node-context.ts';
 
 /** Watchers get a fresh status at least this often. */
 const STATUS_MS = 1_000;

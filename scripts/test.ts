@@ -33,7 +33,7 @@ const STATIC_CHECKS: { name: string; command: string; args: string[] }[] = [
  * while the other tests use the idle processor time.
  */
 const REAL_TIME = /^tests\/(?:e2e|network)\//;
-const BROWSER = /^tests\/e2e\/dashboard-/;
+const BROWSER = /^tests\/e2e\/dashboard\//;
 /** Scheduling priority ("nice") of the work that runs beside them. */
 const BACKGROUND = 10;
 /** Unit tests of code that may read the clock; the linter keeps it out of these three packages. */

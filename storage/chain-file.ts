@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { basename } from 'node:path';
-import { DiskWait, withRoom } from './quick-sync.ts';
-import { SharedSync } from './shared-sync.ts';
+import { DiskWait, withRoom } from './inline-sync.ts';
+import { SharedSync } from './group-sync.ts';
 
 /** A block as it is stored: `changes` are rows as `encodeRows` makes them. */
 export interface ChainEntry {

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { replaceFile, syncDirectoryNow } from './durable-file.ts';
 import { encodeGroup, scanJournal } from './journal-format.ts';
-import { DiskWait, withRoom } from './quick-sync.ts';
+import { DiskWait, withRoom } from './inline-sync.ts';
 import { StorageError } from './storage-error.ts';
 
 /** Largest record, in bytes: a proposal with its justification fits. */

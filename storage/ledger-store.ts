@@ -5,7 +5,7 @@ import type { SQLOutputValue, StatementSync } from 'node:sqlite';
 import { Chain } from './chain.ts';
 import type { ChainEntry } from './chain-file.ts';
 import { Checkpoints } from './checkpoints.ts';
-import { ComingState } from './coming-state.ts';
+import { ComingState } from './staged-snapshot.ts';
 import {
   BLOCKS_PER_WRITE,
   COMPACTED_FILE,
@@ -19,7 +19,7 @@ import { PrivateRows } from './private-rows.ts';
 import { removeCopy } from './row-copy.ts';
 import { decodeRows, encodeRows } from './row-log.ts';
 import type { PrivateRow } from './row-log.ts';
-import { SharedSync } from './shared-sync.ts';
+import { SharedSync } from './group-sync.ts';
 import { openStatePages } from './state-pages.ts';
 import type { StatePages } from './state-pages.ts';
 import { STATE_ROOM, StateRows } from './state-rows.ts';

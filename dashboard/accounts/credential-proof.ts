@@ -1,11 +1,11 @@
 import { DOMAIN, verifyTagged } from '#crypto';
 import type { Backend } from '#crypto';
-import { credentialChangeDigest } from '#node/client';
-import type { CredentialChange, CredentialProof } from '#node/client';
+import { credentialChangeDigest } from '#client/sdk';
+import type { CredentialChange, CredentialProof } from '#client/sdk';
 import { ServiceError } from '#node/services';
 import type { NodeServices } from '#node/services';
-import { bytesOf } from '../api/call.ts';
-import type { Call } from '../api/call.ts';
+import { bytesOf } from '../api/handler-types.ts';
+import type { Call } from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';
 import type { Challenges } from '../security/challenges.ts';
 import type { Sessions } from '../security/sessions.ts';

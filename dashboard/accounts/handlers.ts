@@ -1,8 +1,8 @@
 import { equalBytes, fromHex, toBase64Url, toHex } from '#crypto';
 import { ServiceError } from '#node/services';
 import type { Account, NodeServices } from '#node/services';
-import { bytesOf, done, json } from '../api/call.ts';
-import type { Answer, Call, Handlers } from '../api/call.ts';
+import { bytesOf, done, json } from '../api/handler-types.ts';
+import type { Answer, Call, Handlers } from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';
 import type { Clock } from '../options.ts';
 import type { KnownBrowsers } from '../security/known-browsers.ts';
@@ -10,8 +10,8 @@ import type { PassphraseBudget } from '../security/passphrase-budget.ts';
 import { LEAVING } from '../security/sessions.ts';
 import { requireCredentialProof } from './credential-proof.ts';
 import type { CredentialProofParts } from './credential-proof.ts';
-import type { FormerWraps } from './former-wraps.ts';
-import type { ViewStore } from './view-store.ts';
+import type { FormerWraps } from './legacy-wrap-migration.ts';
+import type { ViewStore } from './view-cache.ts';
 import type { WrapStore } from './wrap-store.ts';
 
 export interface AccountHandlerParts extends CredentialProofParts {

@@ -1,7 +1,7 @@
 import { fromHex, toHex } from '#crypto';
 import type { NodeServices } from '#node/services';
-import { json } from '../api/call.ts';
-import type { Handlers } from '../api/call.ts';
+import { json } from '../api/handler-types.ts';
+import type { Handlers } from '../api/handler-types.ts';
 
 /** For who has the new code of a recovery, and no session yet: the hash of its keys is not to be guessed. */
 export const recoveredHandler = (

@@ -3,9 +3,9 @@ import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { SQLOutputValue } from 'node:sqlite';
 import { DOMAIN, encode, kdf, utf8 } from '#crypto';
-import type { WrapKind } from '#node/client';
+import type { WrapKind } from '#client/sdk';
 import { DashboardError } from '../options.ts';
-import { WrapPages } from './wrap-pages.ts';
+import { WrapPages } from './wrap-backup-pages.ts';
 
 /** A passphrase, a recovery code, and a passkey for each of a person's devices. */
 export const WRAPS_PER_PERSON_MAX = 16;

@@ -1,4 +1,4 @@
-import type { ApiErrorBody } from '#node/client';
+import type { ApiErrorBody } from '#client/sdk';
 import { ERROR_TEXTS, SERVICE_ERROR_CODES, ServiceError } from '#node/services';
 import type { ApiErrorCode, Facts, HttpErrorCode } from '#node/services';
 

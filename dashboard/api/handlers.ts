@@ -10,20 +10,20 @@ import {
   verifyTagged,
 } from '#crypto';
 import { accountHandlers } from '../accounts/handlers.ts';
-import { adviceHandlers } from '../accounts/advice-handlers.ts';
-import { agentWords } from '../accounts/agent.ts';
+import { adviceHandlers } from './consult-handlers.ts';
+import { agentWords } from '../accounts/user-agent.ts';
 import type { AccountHandlerParts } from '../accounts/handlers.ts';
 import { recoveredHandler } from '../accounts/recovered-handler.ts';
-import { basicStatusSchema, CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#node/client';
+import { basicStatusSchema, CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, STORE_READ_BYTES_MAX } from '#client/sdk';
 import { ServiceError } from '#node/services';
 import type { CertifiedHead, Conversions, DirectoryAnswer, NodeServices } from '#node/services';
 import { mailHandlers } from '../mail/handlers.ts';
-import type { Mailing } from '../mail/mailing.ts';
+import type { Mailing } from '../mail/mail-notifier.ts';
 import { bindingOf, mayHoldSession } from '../security/authorize.ts';
 import { LEAVING, sessionCookie } from '../security/sessions.ts';
 import { HttpError } from './errors.ts';
-import { bytesOf, done, json } from './call.ts';
-import type { Answer, Handlers } from './call.ts';
+import { bytesOf, done, json } from './handler-types.ts';
+import type { Answer, Handlers } from './handler-types.ts';
 import type { RouteKey } from './schemas.ts';
 
 const SIGNATURE_BYTES = 64;

@@ -5,9 +5,9 @@ import {
   STORE_CONTENT_TYPE,
   blockEventSchema,
   errorSchema,
-} from '#node/client';
+} from '#client/sdk';
 import { ERROR_TEXTS } from '#node/services';
-import { ROUTE_TEXTS } from './route-texts.ts';
+import { ROUTE_TEXTS } from './route-summaries.ts';
 import { keyOf, REQUEST_SCHEMAS, RESPONSE_SCHEMAS } from './schemas.ts';
 import type { Route } from './schemas.ts';
 

@@ -57,8 +57,8 @@ import {
   wire,
   wrappingKeySchema,
   wrapsSchema,
-} from '#node/client';
-import type { BodyKind } from './body.ts';
+} from '#client/sdk';
+import type { BodyKind } from './body-reader.ts';
 
 export const STORE_BLOCKS_MAX = 256;
 

@@ -1,14 +1,14 @@
-import './design/tokens.css';
-import './design/base.css';
-import './design/forms.css';
-import './design/parts.css';
+import './design/styles/tokens.css';
+import './design/styles/base.css';
+import './design/styles/forms.css';
+import './design/styles/components.css';
 import './shell/shell.css';
 import { render } from 'preact';
 import { keepApp } from './offline/register.ts';
 import { followLinks } from './router/location.ts';
-import { followSession } from './state/kept-session.ts';
+import { followSession } from './state/resume-session.ts';
 import { Shell } from './shell/shell.tsx';
-import { chooseLanguage, startLanguage } from './words/translate.ts';
+import { chooseLanguage, startLanguage } from './i18n/translate.ts';
 
 const root = document.getElementById('app');
 if (root === null) throw new Error('the page has no place for the app');

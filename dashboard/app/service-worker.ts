@@ -1,5 +1,5 @@
-import { answerOf } from './offline/answer.ts';
-import type { Kept } from './offline/answer.ts';
+import { answerOf } from './offline/cache-strategy.ts';
+import type { Kept } from './offline/cache-strategy.ts';
 
 /** Put in by the build: what the page needs to stand, and the name of the cache, which changes with any of it. */
 declare const SHELL: readonly string[];

@@ -1,9 +1,9 @@
 import { ServiceError } from '#node/services';
 import type { Account } from '#node/services';
-import { json } from '../api/call.ts';
-import type { Call, Handlers } from '../api/call.ts';
-import { MailError } from './mail-server.ts';
-import type { Mailing } from './mailing.ts';
+import { json } from '../api/handler-types.ts';
+import type { Call, Handlers } from '../api/handler-types.ts';
+import { MailError } from './smtp-client.ts';
+import type { Mailing } from './mail-notifier.ts';
 
 type MailRoutes = 'GET /mail' | 'POST /mail' | 'POST /mail/confirmation' | 'DELETE /mail';
 

@@ -1,8 +1,8 @@
 import { fromBase64Url, sha256, toBase64Url, toHex } from '#crypto';
 import type { Backend } from '#crypto';
-import { SESSION_COOKIE } from '#node/client';
-import type { SessionLine } from '#node/client';
-import type { AgentWords } from '../accounts/agent.ts';
+import { SESSION_COOKIE } from '#client/sdk';
+import type { SessionLine } from '#client/sdk';
+import type { AgentWords } from '../accounts/user-agent.ts';
 import type { Clock } from '../options.ts';
 import { WrappingKey } from './wrapping-key.ts';
 

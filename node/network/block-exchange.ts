@@ -7,7 +7,7 @@ import type { KnownMember, Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import type { NetworkInit, NetworkLogger, NodeId } from './network.ts';
-import type { Requests } from './requests.ts';
+import type { Requests } from './request-response.ts';
 
 export const BLOCK_PROTOCOL = '/phr/block/1.0.0';
 /** Longest CID accepted in a request, in bytes: version, codec and a SHA-256 multihash need 36. */

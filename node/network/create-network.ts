@@ -2,7 +2,7 @@ import type { PrivateKey } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { BlockExchange } from './block-exchange.ts';
 import { DIRECT_PROTOCOL, HANDOVER_PROTOCOL } from './direct-channel.ts';
-import { MemberDirect } from './direct.ts';
+import { MemberDirect } from './direct-messaging.ts';
 import { MemberGossip } from './gossip.ts';
 import { HeliaBlocks } from './helia-blocks.ts';
 import { createHost, privateKeyOf } from './libp2p-host.ts';
@@ -21,8 +21,8 @@ import type {
   RequestHandler,
   RequestOptions,
 } from './network.ts';
-import { PeerKeeper } from './peer-keeper.ts';
-import { Requests } from './requests.ts';
+import { PeerKeeper } from './reconnector.ts';
+import { Requests } from './request-response.ts';
 
 type PeerListener = (node: NodeId, state: 'up' | 'down') => void;
 

@@ -1,7 +1,7 @@
 import type { Stream, StreamCloseEvent, StreamMessageEvent } from '@libp2p/interface';
 import { encodeFrames, FrameBuffer } from './frame-buffer.ts';
 import { NetworkError } from './network-error.ts';
-import { onData } from './short-way.ts';
+import { onData } from './fast-path.ts';
 
 interface Waiting {
   readonly resolve: (frame: Uint8Array | undefined) => void;

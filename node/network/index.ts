@@ -25,9 +25,9 @@ export type {
   RequestHandler,
   RequestOptions,
 } from './network.ts';
-export { bodyBlocks, BODY_LINKS_MAX, namedRecord, walkRecords } from './record-dag.ts';
-export type { RecordOf, RecordDag } from './record-dag.ts';
-export { RECEIPT_HEADERS_MAX, REPLICA_PROTOCOL } from './replica-messages.ts';
-export { createReplication, receiptsNeeded, replicaCount } from './replication.ts';
-export type { Receipt } from './receipt-gathering.ts';
-export type { Replication, ReplicationInit } from './replication.ts';
+export { bodyBlocks, BODY_LINKS_MAX, namedRecord, walkRecords } from '../replication/record-dag.ts';
+export type { RecordOf, RecordDag } from '../replication/record-dag.ts';
+export { RECEIPT_HEADERS_MAX, REPLICA_PROTOCOL } from '../replication/replica-messages.ts';
+export { createReplication, receiptsNeeded, replicaCount } from '../replication/replication.ts';
+export type { Receipt } from '../replication/receipt-collection.ts';
+export type { Replication, ReplicationInit } from '../replication/replication.ts';

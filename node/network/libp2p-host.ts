@@ -15,12 +15,12 @@ import { yamux } from '@libp2p/yamux';
 import { MemoryDatastore } from 'datastore-core';
 import { createHeliaLight } from 'helia';
 import type { DurableBlockstore } from '#storage';
-import { memberGater } from './member-gater.ts';
+import { memberGater } from './connection-gater.ts';
 import { memberRouting } from './member-routing.ts';
 import type { Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
 import { noiseCrypto } from './noise-cipher.ts';
-import { corkedLinks, seldomUpdated } from './thrifty-links.ts';
+import { corkedLinks, seldomUpdated } from './libp2p-patches.ts';
 
 const MIB = 1 << 20;
 const GOSSIP_ID_BYTES = 20;

@@ -6,8 +6,8 @@ export {
   PROXY_PROTOCOL,
   PROXY_REQUEST_BYTES_MAX,
   PROXY_RESPONSE_BYTES_MAX,
-} from './proxy.ts';
-export type { ProxyInit } from './proxy.ts';
+} from './reencryption-proxy.ts';
+export type { ProxyInit } from './reencryption-proxy.ts';
 export { Resharer } from './resharer.ts';
 export type { ResharerInit } from './resharer.ts';
 export { REFUSALS_MAX, REFUSALS_UNKNOWN_MAX } from './refusal-log.ts';

@@ -25,8 +25,8 @@ import {
 } from '#consensus/ledger';
 import type { Bodies, Epoch, Genesis, Held, LedgerState, Resharing, Transaction } from '#consensus/ledger';
 import { ProxyRefusal } from './proxy-refusal.ts';
-import { choiceOf } from './reshare-choice.ts';
-import { ShareCabinet } from './share-cabinet.ts';
+import { choiceOf } from './deal-selection.ts';
+import { ShareCabinet } from './share-store.ts';
 
 /** Grants and deposits worked on at a time: a block holds few deals, so that none takes long to check. */
 export const RESHARE_AT_ONCE = 8;

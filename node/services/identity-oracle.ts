@@ -4,7 +4,7 @@ import { evaluateIdentities } from '#crypto/identity';
 import type { IdentityEvaluation, IdentityKeys } from '#crypto/identity';
 import { readMove, readPerson } from '#consensus/ledger';
 import type { Get, LedgerState } from '#consensus/ledger';
-import { HourlyLimit } from './hourly-limit.ts';
+import { HourlyLimit } from './hourly-rate-limit.ts';
 
 export const IDENTITY_PROTOCOL = '/phr/identity/1.0.0';
 export const IDENTITY_MESSAGE_BYTES_MAX = 512;

@@ -1,20 +1,20 @@
-export { ADVICE_LIMITS, ADVICE_PROTOCOL, AdvicePost } from './advice-post.ts';
+export { ADVICE_LIMITS, ADVICE_PROTOCOL, AdvicePost } from './consult-relay.ts';
 export {
   CERTIFICATE_ERROR_CODES,
   CertificateError,
   readCertificate,
   TLS_1_2_CIPHERS,
   validityOf,
-} from './certificate.ts';
-export type { Certificate, CertificateErrorCode, CertificateFiles, Validity } from './certificate.ts';
-export type { Concern } from './concerns.ts';
-export { createNodeServices, institutionsIn } from './node-services.ts';
+} from './tls-certificate.ts';
+export type { Certificate, CertificateErrorCode, CertificateFiles, Validity } from './tls-certificate.ts';
+export type { Concern } from './notification-targets.ts';
+export { createNodeServices, institutionsIn } from './create-services.ts';
 export {
   DIRECTORY_CONCURRENT_MAX,
   DIRECTORY_MESSAGE_BYTES_MAX,
   DIRECTORY_PROTOCOL,
   DirectoryService,
-} from './directory.ts';
+} from './directory-service.ts';
 export {
   IDENTITY_CONCURRENT_MAX,
   IDENTITY_EVALUATIONS_MAX,
@@ -33,9 +33,9 @@ export {
   HARDENINGS_PER_HOUR,
   signHost,
   Hardener,
-} from './hardening.ts';
-export { collectIdentities, identityKeyStatement } from './identity.ts';
-export { SERVICE_ERROR_CODES, ServiceError } from './services.ts';
+} from './passphrase-hardening.ts';
+export { collectIdentities, identityKeyStatement } from './identity-collector.ts';
+export { SERVICE_ERROR_CODES, ServiceError } from './service-types.ts';
 export type {
   Account,
   CertifiedHead,
@@ -52,7 +52,7 @@ export type {
   ServiceEvent,
   Shelf,
   StorageReceipt,
-} from './services.ts';
+} from './service-types.ts';
 export { API_ERROR_CODES, ERROR_TEXTS, HTTP_ERROR_CODES } from './error-texts.ts';
 export type { ApiErrorCode, ErrorText, HttpErrorCode } from './error-texts.ts';
-export { withPause } from './with-pause.ts';
+export { withPause } from '../runtime/throttle.ts';

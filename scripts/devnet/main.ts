@@ -1,8 +1,8 @@
-import { DEVNET_COMMANDS } from './commands.ts';
+import { DEVNET_COMMANDS } from './commands/index.ts';
 import { DevnetError } from './devnet-error.ts';
 import { runCommandLine } from './node-cli.ts';
 import type { CliIo, CommandLine } from './node-cli.ts';
-import { DEVNET_COMMAND } from './programs.ts';
+import { DEVNET_COMMAND } from './entry-points.ts';
 
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());

@@ -9,5 +9,5 @@ export {
   runCommandLine,
   textOption,
   UsageError,
-} from '#node/cli';
-export type { CliIo, Command, CommandLine, ExitCode, OptionValues } from '#node/cli';
+} from '#cli';
+export type { CliIo, Command, CommandLine, ExitCode, OptionValues } from '#cli';

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { BASE_PORT_DEFAULT, PORTS_PER_NODE, planDevnet, portsOf } from './plan.ts';
 import type { DevnetPlan } from './plan.ts';
-import { listenerOf } from './process-table.ts';
+import { listenerOf } from './processes/process-table.ts';
 import { DevnetError } from './devnet-error.ts';
 
 const SEARCH_BLOCKS_MAX = 200;

@@ -8,9 +8,9 @@ import { createNodeKeyFile } from '#node/config';
 import type { ConfigInput } from '#node/config';
 import { DevnetError } from './devnet-error.ts';
 import { DEVNET_NAME_PREFIX } from './node-cli.ts';
-import { nodeFiles } from './node-process.ts';
+import { nodeFiles } from './processes/spawn.ts';
 import type { DevnetPlan } from './plan.ts';
-import { DEVNET_COMMAND } from './programs.ts';
+import { DEVNET_COMMAND } from './entry-points.ts';
 import { nodeRootOf, personRootOf } from './seeded-keys.ts';
 import { aliveProcesses, readState, writeState } from './state-file.ts';
 

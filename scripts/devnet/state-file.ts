@@ -15,8 +15,8 @@ import { planDevnet } from './plan.ts';
 import type { DevnetPlan } from './plan.ts';
 import { SCENARIOS } from './scenario/scenario-names.ts';
 import type { Scenario } from './scenario/scenario-names.ts';
-import { processState } from './process-table.ts';
-import type { ProcessId } from './process-table.ts';
+import { processState } from './processes/process-table.ts';
+import type { ProcessId } from './processes/process-table.ts';
 
 export const STATE_FILE = 'devnet.json';
 const FORMAT = 'phr-mesh/devnet/1';

@@ -1,4 +1,4 @@
-import { ERROR_ROOMS } from '#node/cli';
+import { ERROR_ROOMS } from '#cli';
 import { API_ERROR_CODES, ERROR_TEXTS } from '#node/services';
 import { cellOf, tableOf } from './markdown.ts';
 

@@ -1,10 +1,10 @@
 /** The tables of limits in docs/OPERATING.md, with the values that the code enforces. */
-import { FILE_BYTES_MAX, JSON_BODY_BYTES_MAX, STORE_REQUEST_BYTES_MAX } from '#node/client';
-import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#node/records';
+import { FILE_BYTES_MAX, JSON_BODY_BYTES_MAX, STORE_REQUEST_BYTES_MAX } from '#client/sdk';
+import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#client/clinical';
 import { UNFINISHED_BYTES_MAX, UNFINISHED_KEPT_MS } from '#node/runtime';
 import { DISK_RESERVE_BYTES } from '#storage';
 import { PASSPHRASE_LENGTH_MIN } from '../../dashboard/app/pages/public/passphrase-quality.ts';
-import { SHOWN_BYTES_MAX } from '../../dashboard/app/worker/record/writing.ts';
+import { SHOWN_BYTES_MAX } from '../../dashboard/app/worker/record/write-records.ts';
 import { DEFAULT_LIMITS as LIMITS } from '../../dashboard/options.ts';
 import { CHALLENGE_LIFETIME_MS } from '../../dashboard/security/challenges.ts';
 import { PASSPHRASE_POOLS, PASSPHRASE_SHARES } from '../../dashboard/security/passphrase-budget.ts';

@@ -1,5 +1,5 @@
 import { ROUTE_TEXTS } from '#dashboard';
-import { ROUTES } from '#node/client';
+import { ROUTES } from '#client/sdk';
 import { cellOf, tableOf } from './markdown.ts';
 
 const ACCESS: Readonly<Record<(typeof ROUTES)[number]['access'], string>> = {

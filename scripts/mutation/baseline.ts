@@ -1,6 +1,6 @@
 /** One run of a test file with no mutant: which mutants each test reaches, and what it takes. Every test must pass. */
-import { load, NOT_MEASURED, runTest, type Measured } from './trial.ts';
-import { state } from './switch.ts';
+import { load, NOT_MEASURED, runTest, type Measured } from './run-test.ts';
+import { state } from './mutant-switch.ts';
 
 export interface TestFacts extends Measured {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Mutants that no test can tell from the code as written: listed with a reason, and checked to be there still. */
 import { z } from 'zod';
 import type { Mutant } from './instrument.ts';
-import { read } from './room.ts';
+import { read } from './sources.ts';
 
 const PATH = 'scripts/mutation/equivalents.json';
 

@@ -5,8 +5,8 @@
  */
 import type { FileFacts, TestFacts } from './baseline.ts';
 import type { Mutant } from './instrument.ts';
-import { state } from './switch.ts';
-import { load, runTest, type Loaded } from './trial.ts';
+import { state } from './mutant-switch.ts';
+import { load, runTest, type Loaded } from './run-test.ts';
 
 export type Verdict =
   | { readonly kind: 'killed' | 'endless'; readonly by: string }

@@ -13,8 +13,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { importAfresh, installHooks, keepGeneration } from './module-hooks.ts';
-import { read, roomFiles, ROOT, stripped, testFiles } from './room.ts';
-import { load, NOT_MEASURED, runTest } from './trial.ts';
+import { read, roomFiles, ROOT, stripped, testFiles } from './sources.ts';
+import { load, NOT_MEASURED, runTest } from './run-test.ts';
 
 interface Block {
   readonly startOffset: number;

@@ -19,7 +19,7 @@ import { inspect, parseArgs } from 'node:util';
 import { classifyEquivalents } from './equivalents.ts';
 import type { Mutant } from './instrument.ts';
 import { printReport } from './report.ts';
-import { instrumentRoom } from './room.ts';
+import { instrumentRoom } from './sources.ts';
 import { forgetVerdicts, Verdicts } from './verdicts.ts';
 import { GROWN_EXIT_CODE, work } from './worker.ts';
 

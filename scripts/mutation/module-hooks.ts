@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { ROOT, stripped } from './room.ts';
+import { ROOT, stripped } from './sources.ts';
 
 const TEST_INTERFACE = new URL('test-interface.ts', import.meta.url).href;
 const HERE = new URL('.', import.meta.url).href;

@@ -5,7 +5,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Mutant } from './instrument.ts';
 import type { Verdict } from './judge.ts';
-import { fingerprint, read, testMaterial } from './room.ts';
+import { fingerprint, read, testMaterial } from './sources.ts';
 
 /** In the user's cache folder: a verdict holds for the bytes of its file, wherever these lie. */
 const CACHE = process.env['XDG_CACHE_HOME'] ?? '';

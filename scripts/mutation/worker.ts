@@ -5,8 +5,8 @@ import fc from 'fast-check';
 import { factsOf, type FileFacts } from './baseline.ts';
 import { Judge } from './judge.ts';
 import { installHooks } from './module-hooks.ts';
-import { fingerprint, importersOf, instrumentRoom, roomFiles, testFiles, testMaterial } from './room.ts';
-import { seedChance } from './trial.ts';
+import { fingerprint, importersOf, instrumentRoom, roomFiles, testFiles, testMaterial } from './sources.ts';
+import { seedChance } from './run-test.ts';
 import { FOLDER, Verdicts } from './verdicts.ts';
 
 /** Modules are never given back, so a worker that has grown to this is followed by a fresh one. */

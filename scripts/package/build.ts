@@ -16,7 +16,7 @@ import {
 import { builtinModules } from 'node:module';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { FIXTURES } from '../devnet/programs.ts';
+import { FIXTURES } from '../devnet/entry-points.ts';
 import { hashInputs, hasStamp, writeStamp } from './stamp.ts';
 import { listComponents, writeThirdPartyFiles } from './third-party.ts';
 
@@ -38,7 +38,7 @@ const BUILT_ALREADY = {
     id === '#dashboard/build' ? 'export const ensureBuilt = () => Promise.resolve(false);' : null,
 };
 /** The program brings its own Node; the SDK runs on the one of its user. */
-const OLDER = fileURLToPath(new URL('older-node.ts', import.meta.url));
+const OLDER = fileURLToPath(new URL('polyfills.ts', import.meta.url));
 const OLDER_NODE: Record<string, [string, string]> = {
   'Map.groupBy': [OLDER, 'groupBy'],
   'Promise.withResolvers': [OLDER, 'withResolvers'],
@@ -62,6 +62,7 @@ async function bundle(
   entry: string,
   platform: 'node' | 'browser',
   codeSplitting: false | typeof IN_PARTS = false,
+  outputFolder = dirname(entry),
 ): Promise<string[]> {
   const { rolldown } = await import('rolldown');
   const build = await rolldown({
@@ -74,7 +75,7 @@ async function bundle(
   });
   const { output } = await build.generate({ format: 'esm', codeSplitting });
   await build.close();
-  const folder = join(STAGED, dirname(entry));
+  const folder = join(STAGED, outputFolder);
   mkdirSync(folder, { recursive: true });
   const all = output.filter((one) => one.type === 'chunk');
   // Of one file, parts that load each other later and that nothing here asks for are given as well.
@@ -118,7 +119,7 @@ function writeDeclarations(): void {
 
 /** What `phr.cjs` prints without loading the program: to load it takes five times as long as all the rest. */
 async function writeHelp(): Promise<void> {
-  const { foldColumns, phrCommandLine, runCli } = await import('#node/cli');
+  const { foldColumns, phrCommandLine, runCli } = await import('#cli');
   const never = (): never => {
     throw new Error('help starts no node');
   };
@@ -148,8 +149,9 @@ async function writeHelp(): Promise<void> {
 
 async function writePackage(): Promise<void> {
   const modules = await Promise.all([
-    bundle('node/main.ts', 'node', IN_PARTS),
-    bundle('node/sdk.ts', 'browser'),
+    // Installed service units start the program in `lib/node/`.
+    bundle('cli/main.ts', 'node', IN_PARTS, 'node'),
+    bundle('client/index.ts', 'browser'),
     bundle('crypto/native.ts', 'node'),
     bundle('scripts/devnet/main.ts', 'node'),
     bundle('scripts/devnet/actor/main.ts', 'node'),

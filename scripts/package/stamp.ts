@@ -6,7 +6,7 @@ import { join, relative } from 'node:path';
 /** `files` in package.json keeps this file out of the package. */
 const STAMP = 'inputs.sha256';
 const INPUTS = [
-  '{consensus,crypto,dashboard,node,storage}/**',
+  '{cli,client,consensus,crypto,dashboard,node,storage}/**',
   'scripts/{devnet,package}/**',
   'tests/fixtures/fhir/*',
   '{LICENSE,package.json,package-lock.json,tsconfig.json}',

@@ -31,7 +31,7 @@ import {
 import { createNativeBackend } from '#crypto/native';
 import { benchBody } from './crypto/body.ts';
 import { medians, ms, printTable, times, type Operations } from './crypto/measure.ts';
-import { withPeers } from './crypto/peers.ts';
+import { withPeers } from './crypto/reference-libraries.ts';
 import { benchSearch } from './crypto/search.ts';
 
 const SEAL = 'seal 500 B, proof and signature';

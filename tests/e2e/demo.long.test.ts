@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { beginCapture, playSteps, STEPS } from '../../scripts/devnet/demo/run.ts';
 import type { StepOutcome } from '../../scripts/devnet/demo/run.ts';
-import { World } from '../../scripts/devnet/demo/world.ts';
-import { endNodes } from '../../scripts/devnet/nodes.ts';
+import { World } from '../../scripts/devnet/demo/context.ts';
+import { endNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { readState } from '../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../scripts/devnet/up.ts';
+import { bringUp } from '../../scripts/devnet/commands/up.ts';
 
 /** The steps of `npm run demo` from the sources, one test each. package.test.ts runs them from the installed package. */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-demo-'));

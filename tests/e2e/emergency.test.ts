@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decodeRecordHeader, fromBase64Url, nobleBackend, toBase64Url, toHex } from '#crypto';
 import { nodesOf, readEmergency, readRecord, readSharing, stateKeys } from '#consensus/ledger';
-import { ClientError, conversionsSchema, decodeReleaseAnswer, verifyEmergencyReceipt } from '#node/client';
-import type { PhrClient } from '#node/client';
-import { falseRelease } from '../unit/client/false-release.ts';
-import { FourNodes, until } from './four-nodes.ts';
+import { ClientError, conversionsSchema, decodeReleaseAnswer, verifyEmergencyReceipt } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { falseRelease } from '../unit/sdk/support/false-release.ts';
+import { FourNodes, until } from './support/four-nodes.ts';
 
 const HOUR_MS = 3_600_000;
 const CARD = ['penicillin: anaphylaxis', 'blood group 0 negative'];

@@ -2,13 +2,13 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CID, decodeRecordHeader, matchesLink, toHex, utf8 } from '#crypto';
-import { ClientError, emptyProfile } from '#node/client';
-import type { PhrClient } from '#node/client';
+import { ClientError, emptyProfile } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
 import { drawCanaries, needlesOf } from '../../scripts/devnet/canary/needles.ts';
 import type { Needle } from '../../scripts/devnet/canary/needles.ts';
 import { mergeScans, scanDirectory } from '../../scripts/devnet/canary/scan-files.ts';
-import { FourNodes, NODE_NAMES, until } from './four-nodes.ts';
-import type { NodeName } from './four-nodes.ts';
+import { FourNodes, NODE_NAMES, until } from './support/four-nodes.ts';
+import type { NodeName } from './support/four-nodes.ts';
 
 const SLICE_BYTES = 40;
 const canaries = drawCanaries('er');

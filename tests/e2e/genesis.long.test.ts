@@ -19,10 +19,16 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { poll } from '../../scripts/devnet/poll.ts';
 import { phr } from '../unit/cli/run-phr.ts';
-import { installPackage } from './installed-package.ts';
-import { Machines } from './machines.ts';
-import { applyAsPatient, arrive, enterOnceApproved, PASSPHRASE, press } from './journey-steps.ts';
-import { say } from './words.ts';
+import { installPackage } from './support/installed-package.ts';
+import { Machines } from './support/network-namespaces.ts';
+import {
+  applyAsPatient,
+  arrive,
+  enterOnceApproved,
+  PASSPHRASE,
+  press,
+} from './dashboard/support/journey-steps.ts';
+import { say } from './dashboard/support/ui-text.ts';
 
 /** Runs docs/GENESIS.md: every command of it as it stands there, on the machine of the hospital that it names. */
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

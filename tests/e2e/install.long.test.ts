@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { expectDemoPassed, installCommands, ROOT, UserShell } from './installed-package.ts';
+import { expectDemoPassed, installCommands, ROOT, UserShell } from './support/installed-package.ts';
 
 /** The documented install commands, run as written except for the git address. */
 const repository = new UserShell('current');

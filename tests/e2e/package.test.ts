@@ -1,7 +1,7 @@
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { expectDemoPassed, installCommands, ROOT, UserShell } from './installed-package.ts';
+import { expectDemoPassed, installCommands, ROOT, UserShell } from './support/installed-package.ts';
 
 /** The packed file, installed with the README's command on the machine's own Node. install.long.test.ts adds the git route. */
 const shell = new UserShell('system');

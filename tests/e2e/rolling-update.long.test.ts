@@ -1,9 +1,9 @@
 /** A network of release 0.1.0 keeps working while its nodes are updated one at a time. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { PhrClient } from '#node/client';
-import { END_GRACE_MS, startNode } from '../../scripts/devnet/nodes.ts';
-import { endProcesses } from '../../scripts/devnet/process-table.ts';
-import { viewNodes, waitReady } from '../../scripts/devnet/readiness.ts';
+import type { PhrClient } from '#client/sdk';
+import { END_GRACE_MS, startNode } from '../../scripts/devnet/processes/lifecycle.ts';
+import { endProcesses } from '../../scripts/devnet/processes/process-table.ts';
+import { viewNodes, waitReady } from '../../scripts/devnet/processes/readiness.ts';
 import { personKeysOf } from '../../scripts/devnet/seeded-keys.ts';
 import { readState } from '../../scripts/devnet/state-file.ts';
 import { until } from '../until.ts';
@@ -13,7 +13,7 @@ import {
   ReleasedNetwork,
   statusText,
   unpackFirstPhr,
-} from './released-network.ts';
+} from './support/released-network.ts';
 
 const network = new ReleasedNetwork('0.1.0');
 const { dataDir } = network;

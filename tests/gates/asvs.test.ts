@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { readAsvsRows } from '../../scripts/documents/requirement-tables.ts';
-import type { AsvsRow } from '../../scripts/documents/requirement-tables.ts';
-import { asvsFaults, REQUIREMENTS } from './asvs-facts.ts';
-import { DISK } from './document-facts.ts';
+import { readAsvsRows } from '../../scripts/documents/asvs-tables.ts';
+import type { AsvsRow } from '../../scripts/documents/asvs-tables.ts';
+import { asvsFaults, REQUIREMENTS } from './asvs-checks.ts';
+import { DISK } from './document-checks.ts';
 
 describe('tests/asvs.json', () => {
   it('has each requirement of levels 1 and 2 once, and names only files and tests that exist', () => {
@@ -18,7 +18,7 @@ describe('tests/asvs.json', () => {
 describe('the gate over it', () => {
   const SAMPLE = '7.2.3';
   const CODE = 'dashboard/security/sessions.ts';
-  const FILE = 'tests/unit/dashboard/sessions.slow.test.ts';
+  const FILE = 'tests/unit/dashboard/security/sessions.slow.test.ts';
   const SOUND: AsvsRow = {
     id: SAMPLE,
     status: 'met',

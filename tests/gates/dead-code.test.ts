@@ -27,7 +27,7 @@ describe('the search for dead code, with the configuration of the project', () =
       'crypto/digest.ts':
         "import { sha256 } from '@noble/hashes/sha2.js';\nexport const digest = sha256;\nexport const forgotten = 1;\n",
       'crypto/orphan.ts': 'export const orphan = 1;\n',
-      'node/main.ts': "import { digest } from '#crypto';\ndigest(new Uint8Array());\n",
+      'cli/main.ts': "import { digest } from '#crypto';\ndigest(new Uint8Array());\n",
     };
     for (const [path, text] of Object.entries(files)) await writeFile(join(directory, path), text);
     for (const name of ['knip.json', 'tsconfig.json']) await cp(join(ROOT, name), join(directory, name));

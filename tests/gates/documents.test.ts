@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { DOCUMENTS_WITH_REFERENCES, withReferences } from '../../scripts/documents/references.ts';
-import { claimFaults, DISK, namedPaths, namedScripts, tableRows } from './document-facts.ts';
+import { DOCUMENTS_WITH_REFERENCES, withReferences } from '../../scripts/documents/generated-sections.ts';
+import { claimFaults, DISK, namedPaths, namedScripts, tableRows } from './document-checks.ts';
 import { ROOT } from './planted-tree.ts';
 
 const DOCUMENTS = ['.', 'docs', 'consensus', 'consensus/ledger', 'crypto', 'tests/vectors/crypto'].flatMap(
@@ -55,7 +55,7 @@ describe('tests/claims.json', () => {
   });
 
   it('would miss a test that is not there', () => {
-    const file = 'tests/gates/lock.test.ts';
+    const file = 'tests/gates/lockfile.test.ts';
     expect(claimFaults([file, `${file} > no such title`], DISK)).toEqual([
       `no test "no such title" in ${file}`,
     ]);

@@ -11,6 +11,19 @@ import { ROOT } from './planted-tree.ts';
 const Manifest = z.object({ imports: z.record(z.string(), z.string()) });
 const ALIASES = Manifest.parse(JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))).imports;
 
+const DAEMON = [
+  'crypto',
+  'crypto/native.ts',
+  'consensus',
+  'consensus/pbft',
+  'consensus/ledger',
+  'storage',
+  'node',
+  'node/api',
+  'node/services',
+];
+const SDK = ['crypto', 'node/api', 'client/sdk', 'client/clinical'];
+
 /** Rooms, the narrower first, with the rooms that each may enter besides itself. */
 const ROOMS: { room: string; may: string[] }[] = [
   { room: 'crypto/backend/native', may: ['crypto'] },
@@ -20,31 +33,30 @@ const ROOMS: { room: string; may: string[] }[] = [
   { room: 'consensus/ledger', may: ['crypto', 'consensus'] },
   { room: 'consensus', may: ['crypto', 'consensus/pbft', 'consensus/ledger'] },
   { room: 'storage', may: ['crypto'] },
-  { room: 'node/client', may: ['crypto', 'consensus', 'consensus/ledger', 'node/records'] },
-  { room: 'node/records', may: ['crypto', 'node/client'] },
-  { room: 'node/local-server.ts', may: [] },
-  {
-    room: 'node/gateway',
-    may: ['crypto', 'crypto/native.ts', 'node/client', 'node/records', 'node/local-server.ts'],
-  },
-  { room: 'node/fhir', may: ['crypto', 'node/client', 'node/records', 'node/local-server.ts'] },
-  { room: 'node/services', may: ['NODE'] },
-  { room: 'node/network', may: ['NODE'] },
-  { room: 'node/runtime', may: ['NODE'] },
-  { room: 'node/proxy', may: ['NODE'] },
-  { room: 'node/main.ts', may: ['NODE', 'dashboard'] },
-  { room: 'node', may: ['NODE'] },
-  { room: 'dashboard/app', may: ['crypto', 'consensus/ledger', 'node/client', 'node/records'] },
+  { room: 'node/api', may: ['crypto', 'consensus', 'consensus/ledger'] },
+  { room: 'node/main.ts', may: ['cli'] },
+  { room: 'node/services', may: DAEMON },
+  { room: 'node', may: DAEMON },
+  { room: 'client/clinical', may: ['crypto'] },
+  { room: 'client/sdk', may: ['crypto', 'consensus', 'consensus/ledger', 'node/api', 'client/clinical'] },
+  { room: 'client/local-server.ts', may: [] },
+  { room: 'client/gateway', may: [...SDK, 'crypto/native.ts', 'client/local-server.ts'] },
+  { room: 'client/fhir', may: [...SDK, 'client/local-server.ts'] },
+  { room: 'client', may: [...SDK, 'consensus/ledger'] },
+  { room: 'dashboard/app', may: [...SDK, 'consensus/ledger'] },
   { room: 'dashboard/build.ts', may: ['dashboard', 'dashboard/app'] },
-  { room: 'dashboard', may: ['crypto', 'node/services', 'node/client', 'node/records'] },
+  { room: 'dashboard', may: ['crypto', 'node/api', 'node/services'] },
+  { room: 'cli', may: [...DAEMON, ...SDK, 'client/gateway', 'client/fhir', 'dashboard'] },
 ];
 const BROWSER_ROOMS = [
   'crypto',
   'consensus/pbft',
   'consensus/ledger',
   'consensus',
-  'node/client',
-  'node/records',
+  'node/api',
+  'client',
+  'client/sdk',
+  'client/clinical',
   'dashboard/app',
 ];
 const SERVER_PACKAGES =
@@ -81,6 +93,7 @@ export function importsOf(text: string): Import[] {
 
 /** The file of the project that a specifier leads to, relative to the root; undefined for a package or builtin. */
 export function targetOf(from: string, specifier: string): string | undefined {
+  if (/^#node\/.*\.ts$/.test(specifier)) return normalize(specifier.slice(1));
   if (specifier.startsWith('#')) return normalize(ALIASES[specifier] ?? `unknown${specifier}`);
   // A query tells the bundler how to load it; the file is the same.
   if (specifier.startsWith('.')) return normalize(join(dirname(from), specifier.split('?')[0] ?? ''));
@@ -91,7 +104,6 @@ function mayEnter(from: string, target: string): boolean {
   const [here, there] = [roomOf(from), roomOf(target)];
   if (here === there) return true;
   const may = ROOMS.find(({ room }) => room === here)?.may ?? [];
-  if (may.includes('NODE') && there !== 'dashboard' && there !== '') return true;
   return may.includes(there);
 }
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { PlantedTree, ROOT, plantedFiles, runTool } from './planted-tree.ts';
 
-const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'dashboard', 'tests'];
+const ROOMS = ['crypto', 'consensus', 'storage', 'node', 'client', 'cli', 'dashboard', 'tests'];
 const LINES_MAX = 800;
 const FUNCTION_LINES_MAX = 70;
 /** A directive that silences nothing is reported without a rule's code. */
@@ -71,7 +71,7 @@ describe('the linter, with the configuration of the project', () => {
 
   it('really visits the files of the project and not only the planted ones', async () => {
     const { output } = await runTool('oxlint', ['--debug=files', '.'], ROOT);
-    for (const path of ['crypto/index.ts', 'consensus/index.ts', 'storage/index.ts', 'node/main.ts']) {
+    for (const path of ['crypto/index.ts', 'consensus/index.ts', 'storage/index.ts', 'cli/main.ts']) {
       expect(output, path).toContain(path);
     }
     expect(output).not.toContain('tests/gates/planted/');

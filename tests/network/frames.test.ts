@@ -11,7 +11,7 @@ import { encodeFrames, FrameBuffer } from '../../node/network/frame-buffer.ts';
 import { FrameQueue } from '../../node/network/frame-queue.ts';
 import { FrameStream } from '../../node/network/frame-stream.ts';
 import { noiseCrypto } from '../../node/network/noise-cipher.ts';
-import { corkedLinks, seldomUpdated } from '../../node/network/thrifty-links.ts';
+import { corkedLinks, seldomUpdated } from '../../node/network/libp2p-patches.ts';
 import { failureOf, Mesh, text, until } from './mesh.ts';
 
 const never = new AbortController().signal;

@@ -1,6 +1,6 @@
 import './copy-code.css';
 import { useState } from 'preact/hooks';
-import { t } from '../words/translate.ts';
+import { t } from '../i18n/translate.ts';
 import { Button } from './button.tsx';
 
 /** A code in full, with a button that copies it; `isBare`: the button alone, for a code that stands there already. */

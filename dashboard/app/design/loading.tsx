@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import { t } from '../words/translate.ts';
-import type { Step } from '../worker/messages.ts';
+import { t } from '../i18n/translate.ts';
+import type { Step } from '../worker/rpc/protocol.ts';
 
 /** Nothing for a moment, then words: nobody looks at a silent spinner for longer than a second. */
 const WORDS_AFTER_MS = 400;

@@ -1,9 +1,9 @@
 import './patient-banner.css';
-import type { BannerView } from '../worker/record/holding.ts';
-import { said } from '../words/reading/said.ts';
-import { listText } from '../words/manner.ts';
-import { t } from '../words/translate.ts';
-import { Data } from './data.tsx';
+import type { BannerView } from '../worker/record/key-information.ts';
+import { said } from '../i18n/format-phrase.ts';
+import { listText } from '../i18n/locale.ts';
+import { t } from '../i18n/translate.ts';
+import { Data } from './literal.tsx';
 
 /** What must be seen on every page of a record: whose it is, what must not be done, and what she does not bear. */
 export function PatientBanner({ banner }: { banner: BannerView }) {

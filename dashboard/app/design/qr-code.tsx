@@ -1,6 +1,6 @@
 import './qr-code.css';
 import { useEffect, useState } from 'preact/hooks';
-import { t } from '../words/translate.ts';
+import { t } from '../i18n/translate.ts';
 
 interface Drawn {
   size: number;

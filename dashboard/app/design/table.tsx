@@ -1,7 +1,7 @@
 import './table.css';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { t } from '../words/translate.ts';
+import { t } from '../i18n/translate.ts';
 import { Button } from './button.tsx';
 
 export interface Column<R> {

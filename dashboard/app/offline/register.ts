@@ -1,4 +1,4 @@
-import { scriptUrl } from '../trusted.ts';
+import { scriptUrl } from '../trusted-types.ts';
 
 /** Where the build puts it: at the root, since it answers for every page. */
 const SERVICE_WORKER = '/service-worker.js';

@@ -1,7 +1,7 @@
 import { Link, Notice } from '../design/index.ts';
 import { path } from '../router/location.ts';
-import { ALERTS_PATH, waiting } from '../state/waiting.ts';
-import { t } from '../words/translate.ts';
+import { ALERTS_PATH, waiting } from '../state/tasks.ts';
+import { t } from '../i18n/translate.ts';
 
 /** Leads from every page to the alerts, for as long as there are any. */
 export function AlertBanner() {

@@ -1,6 +1,6 @@
 import { status } from '../state/network.ts';
 import { session } from '../state/session.ts';
-import { t } from '../words/translate.ts';
+import { t } from '../i18n/translate.ts';
 
 export function Footer() {
   const name = status.value?.name;

@@ -1,10 +1,10 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Button, Data } from '../design/index.ts';
 import { UnlockForm } from '../pages/public/unlock-form.tsx';
-import { arrive } from '../pages/public/arrival.ts';
+import { arrive } from '../pages/public/after-sign-in.ts';
 import { endSession } from '../state/end-session.ts';
-import type { LockReason } from '../worker/messages.ts';
-import { t } from '../words/translate.ts';
+import type { LockReason } from '../worker/rpc/protocol.ts';
+import { t } from '../i18n/translate.ts';
 
 /**
  * Lies over the blurred page; nothing behind it can be reached. Who unlocks goes on where she was; somebody else

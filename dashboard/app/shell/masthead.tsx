@@ -2,8 +2,8 @@ import icon from '../icon.svg';
 import { Data, Tag } from '../design/index.ts';
 import { status } from '../state/network.ts';
 import { homeOf, session } from '../state/session.ts';
-import { t } from '../words/translate.ts';
-import { LanguageChoice } from './language-choice.tsx';
+import { t } from '../i18n/translate.ts';
+import { LanguageChoice } from './language-switcher.tsx';
 import { SignOut } from './sign-out.tsx';
 
 /** Who serves this page, who is signed in, and the way out. */

@@ -2,8 +2,8 @@ import { useState } from 'preact/hooks';
 import type { PersonRole } from '#consensus/ledger';
 import { ALL_ROUTES } from '../router/all-routes.ts';
 import { path } from '../router/location.ts';
-import { waiting, waitingCount } from '../state/waiting.ts';
-import { t } from '../words/translate.ts';
+import { waiting, waitingCount } from '../state/tasks.ts';
+import { t } from '../i18n/translate.ts';
 
 /**
  * The sections of a role: a column beside the page, or behind one button on a phone. Who waits for approval has an

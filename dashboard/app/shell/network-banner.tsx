@@ -1,6 +1,6 @@
 import { connection, heardAtMs, status } from '../state/network.ts';
-import { timeText } from '../words/dates.ts';
-import { t } from '../words/translate.ts';
+import { timeText } from '../i18n/format.ts';
+import { t } from '../i18n/translate.ts';
 
 /** Says only what needs saying: nothing while the network works. Always in the page, so that a change is heard. */
 export function NetworkBanner() {

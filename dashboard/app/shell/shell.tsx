@@ -1,21 +1,21 @@
 import { useEffect, useRef } from 'preact/hooks';
-import { RouterView } from '../router/view.tsx';
+import { RouterView } from '../router/router-view.tsx';
 import { followNetwork, refollowNetwork } from '../state/network.ts';
 import { session } from '../state/session.ts';
-import { call, isAsking } from '../worker/call.ts';
-import { t } from '../words/translate.ts';
+import { call, isAsking } from '../worker/rpc/call.ts';
+import { t } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
-import { Away } from './away.tsx';
+import { Away } from './offline-notice.tsx';
 import { Footer } from './footer.tsx';
-import { watchIdleness } from './idle.ts';
+import { watchIdleness } from './idle-lock.ts';
 import { LockScreen } from './lock-screen.tsx';
 import { Masthead } from './masthead.tsx';
 import { Navigation } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
-import { PendingLines } from './pending-lines.tsx';
+import { PendingLines } from './pending-audit-entries.tsx';
 import { DraftsQuestion } from './sign-out.tsx';
-import { watchPrinting } from './print-report.ts';
-import { followWaiting } from '../state/follow-waiting.ts';
+import { watchPrinting } from './print-audit.ts';
+import { followWaiting } from '../state/watch-tasks.ts';
 
 /** The first page goes before the counts of the menu, for so many looks at most: with 200 patients they would hold it up for seconds. */
 const LOOK_MS = 250;

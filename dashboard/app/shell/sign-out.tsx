@@ -1,7 +1,7 @@
 import { Button, Dialog } from '../design/index.ts';
 import { endSession, unsentDrafts } from '../state/end-session.ts';
-import { call } from '../worker/call.ts';
-import { t } from '../words/translate.ts';
+import { call } from '../worker/rpc/call.ts';
+import { t } from '../i18n/translate.ts';
 
 export function SignOut() {
   return (

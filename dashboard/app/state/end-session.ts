@@ -1,7 +1,7 @@
 import { effect, signal } from '@preact/signals';
 import { navigate } from '../router/location.ts';
-import { call } from '../worker/call.ts';
-import type { UnsentDrafts } from '../worker/draft/calls.ts';
+import { call } from '../worker/rpc/call.ts';
+import type { UnsentDrafts } from '../worker/browser-store/drafts.ts';
 import { heardAtMs } from './network.ts';
 import { session } from './session.ts';
 

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
-import type { BlockEvent, NodeStatus } from '#node/client';
-import { follow } from './live.ts';
+import type { BlockEvent, NodeStatus } from '#client/sdk';
+import { follow } from './event-stream.ts';
 
 const BLOCKS_KEPT_MAX = 20;
 

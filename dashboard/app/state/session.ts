@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import type { PersonView, SessionView } from '../worker/messages.ts';
+import type { PersonView, SessionView } from '../worker/rpc/protocol.ts';
 
 /** Who is signed in; the worker says it, the page only shows it. A page that was just loaded holds no keys. */
 export const session = signal<SessionView>({ kind: 'signed-out' });

@@ -1,10 +1,10 @@
 import { effect, signal } from '@preact/signals';
-import { call } from '../worker/call.ts';
-import { CallError } from '../worker/call-error.ts';
-import type { Step } from '../worker/messages.ts';
-import type { Written } from '../worker/record/writing.ts';
+import { call } from '../worker/rpc/call.ts';
+import { CallError } from '../worker/rpc/call-error.ts';
+import type { Step } from '../worker/rpc/protocol.ts';
+import type { Written } from '../worker/record/write-records.ts';
 import { session } from './session.ts';
-import { rememberedUploads, rememberUpload } from './unfinished.ts';
+import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 
 /**
  * `stopped`: nothing is under way, because it failed or because the page was locked; it can go on. `left`: begun in an

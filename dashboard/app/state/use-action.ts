@@ -1,8 +1,8 @@
 import { useRef, useState } from 'preact/hooks';
-import { call } from '../worker/call.ts';
-import type { CallError } from '../worker/call-error.ts';
+import { call } from '../worker/rpc/call.ts';
+import type { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
-import type { Step } from '../worker/messages.ts';
+import type { Step } from '../worker/rpc/protocol.ts';
 
 export interface Action<I, O> {
   /** Undefined when it failed: `error` says why. */

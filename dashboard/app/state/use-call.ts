@@ -1,12 +1,12 @@
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
-import { call } from '../worker/call.ts';
-import { CallError } from '../worker/call-error.ts';
+import { call } from '../worker/rpc/call.ts';
+import { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
-import type { Step } from '../worker/messages.ts';
+import type { Step } from '../worker/rpc/protocol.ts';
 import { connection } from './network.ts';
 import { session } from './session.ts';
-import { news } from './waiting.ts';
-import { written } from './written.ts';
+import { news } from './tasks.ts';
+import { written } from './records-revision.ts';
 
 export type CallState<T> =
   | { kind: 'loading'; step?: Step; reload: () => void }

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { call } from '../worker/call.ts';
-import type { DraftValues } from '../worker/draft/calls.ts';
-import { keepStorage } from './keep-storage.ts';
+import { call } from '../worker/rpc/call.ts';
+import type { DraftValues } from '../worker/browser-store/drafts.ts';
+import { keepStorage } from './persist-storage.ts';
 import { session } from './session.ts';
 
 /** Not at every key, and soon enough that little is lost. */

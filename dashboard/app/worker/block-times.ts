@@ -1,5 +1,5 @@
-import { mapConcurrently } from '#node/client';
-import type { CallOptions, PhrClient } from '#node/client';
+import { mapConcurrently } from '#client/sdk';
+import type { CallOptions, PhrClient } from '#client/sdk';
 
 /** When the block of this height was agreed, Unix milliseconds; 0 when it is out of reach now. */
 export async function timeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {

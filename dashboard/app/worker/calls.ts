@@ -1,12 +1,12 @@
 import { accountCalls } from './account/calls.ts';
 import { administratorCalls } from './administrator/calls.ts';
 import { auditorCalls } from './auditor/calls.ts';
-import { contactCalls } from './contact/calls.ts';
-import type { WorkerContext } from './context.ts';
+import { contactCalls } from './messaging/calls.ts';
+import type { WorkerContext } from './rpc/context.ts';
 import { doctorCalls } from './doctor/calls.ts';
-import { draftCalls } from './draft/calls.ts';
+import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
-import { mailCalls } from './mail/calls.ts';
+import { mailCalls } from './account/mail-calls.ts';
 import { patientCalls } from './patient/calls.ts';
 import { recordCalls } from './record/calls.ts';
 import { researcherCalls } from './researcher/calls.ts';

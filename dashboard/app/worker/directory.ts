@@ -1,8 +1,8 @@
 import { fromHex, toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
 import type { Person } from '#consensus/ledger';
-import { ClientError } from '#node/client';
-import type { CallOptions, PhrClient, Profile } from '#node/client';
+import { ClientError } from '#client/sdk';
+import type { CallOptions, PhrClient, Profile } from '#client/sdk';
 import { institutionWith } from './institutions.ts';
 
 /** What somebody is called, as far as the reader may know it: empty when not. */

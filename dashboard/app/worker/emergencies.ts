@@ -1,14 +1,14 @@
 import { equalBytes, toHex } from '#crypto';
 import type { Emergency, EmergencyPhase, Person } from '#consensus/ledger';
 import { readPerson, stateKeys, verdictOf } from '#consensus/ledger';
-import { ClientError, mapConcurrently, mayReview } from '#node/client';
-import type { CallOptions, PhrClient } from '#node/client';
+import { ClientError, mapConcurrently, mayReview } from '#client/sdk';
+import type { CallOptions, PhrClient } from '#client/sdk';
 import { idOf, institutionName, whoAre } from './directory.ts';
 import type { Who } from './directory.ts';
-import type { WorkerContext } from './context.ts';
-import { reasonIn } from './emergency-text.ts';
+import type { WorkerContext } from './rpc/context.ts';
+import { reasonIn } from './emergency-reason.ts';
 import { timesAt } from './block-times.ts';
-import type { PersonView } from './record/person.ts';
+import type { PersonView } from './record/patient-identity.ts';
 
 /** Of each list: all that may still run or wait, and what was asked for of late. */
 export const EMERGENCIES_LOOKED_AT = 128;

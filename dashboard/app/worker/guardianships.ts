@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 import type { GuardianshipAt } from '#consensus/ledger';
-import type { CallOptions, PhrClient } from '#node/client';
+import type { CallOptions, PhrClient } from '#client/sdk';
 import { namesOf } from './directory.ts';
 
 /** `over`: its time is up, and nobody ended it. */

@@ -1,6 +1,6 @@
 import { equalBytes } from '#crypto';
-import { firstRoster } from '#node/client';
-import type { CallOptions, PhrClient, RosterEntry } from '#node/client';
+import { firstRoster } from '#client/sdk';
+import type { CallOptions, PhrClient, RosterEntry } from '#client/sdk';
 
 /** What each client has learned, proven, since it signed in. */
 const learned = new WeakMap<PhrClient, readonly RosterEntry[]>();

@@ -1,9 +1,9 @@
 import './jitless.ts';
 import { AccountState } from './account/state.ts';
 import { HANDLERS } from './calls.ts';
-import type { WorkerContext } from './context.ts';
-import type { FromWorker, ToWorker } from './messages.ts';
-import { wireErrorOf } from './wire-error.ts';
+import type { WorkerContext } from './rpc/context.ts';
+import type { FromWorker, ToWorker } from './rpc/protocol.ts';
+import { wireErrorOf } from './rpc/serialize-error.ts';
 
 /**
  * The place where keys live. The page asks by name and gets plain data back; it never sees a key.

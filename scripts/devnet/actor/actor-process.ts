@@ -4,9 +4,9 @@ import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { tmpdir } from 'node:os';
 import { DevnetError } from '../devnet-error.ts';
-import { ACTOR_ENTRY } from '../programs.ts';
-import { codeOf } from './commands.ts';
-import type { ActorAnswer, ArgsOf, BeginArgs, CommandName, Refusal, ResultOf } from './commands.ts';
+import { ACTOR_ENTRY } from '../entry-points.ts';
+import { codeOf } from './protocol.ts';
+import type { ActorAnswer, ArgsOf, BeginArgs, CommandName, Refusal, ResultOf } from './protocol.ts';
 
 export const COMMAND_TIMEOUT_MS = 60_000;
 const END_TIMEOUT_MS = 15_000;

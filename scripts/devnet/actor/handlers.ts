@@ -1,5 +1,5 @@
-import type { Progress } from '#node/client';
-import type { ArgsOf, CommandName, ResultOf } from './commands.ts';
+import type { Progress } from '#client/sdk';
+import type { ArgsOf, CommandName, ResultOf } from './protocol.ts';
 import type { PersonSession } from './session.ts';
 
 /** Tells the asker how far a long command is. */

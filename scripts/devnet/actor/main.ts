@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
-import { ClientError } from '#node/client';
+import { ClientError } from '#client/sdk';
 import { auditHandlers } from './audit-handlers.ts';
-import type { ActorAnswer, ActorRequest, ArgsOf, BeginArgs, CommandName, Refusal } from './commands.ts';
+import type { ActorAnswer, ActorRequest, ArgsOf, BeginArgs, CommandName, Refusal } from './protocol.ts';
 import { emergencyHandlers } from './emergency-handlers.ts';
 import type { Handlers, OnProgress } from './handlers.ts';
 import { peopleHandlers } from './people-handlers.ts';

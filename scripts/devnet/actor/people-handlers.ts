@@ -1,8 +1,8 @@
 import { fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
 import type { PublicKeys } from '#crypto';
-import { deviceAnswer } from '#node/client';
+import { deviceAnswer } from '#client/sdk';
 import type { Handlers } from './handlers.ts';
-import type { PublicKeysJson } from './commands.ts';
+import type { PublicKeysJson } from './protocol.ts';
 import { publicKeysJson } from './session.ts';
 
 /** Registration, decisions, assignment, devices. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fromHex, sha256, toHex } from '#crypto';
-import type { OpenedRecord, PhrClient, SearchResult, UploadRecord } from '#node/client';
+import type { OpenedRecord, PhrClient, SearchResult, UploadRecord } from '#client/sdk';
 import {
   categoryOf,
   clinicalMonthOf,
@@ -8,8 +8,8 @@ import {
   keywordsOf,
   parseBundle,
   simulateWearable,
-} from '#node/records';
-import type { Found, OpenedJson, SelectArgs, Uploaded } from './commands.ts';
+} from '#client/clinical';
+import type { Found, OpenedJson, SelectArgs, Uploaded } from './protocol.ts';
 import type { Handlers, OnProgress } from './handlers.ts';
 import type { PersonSession } from './session.ts';
 

@@ -3,11 +3,11 @@ import { dirname } from 'node:path';
 import { randomBytes } from 'node:crypto';
 import { derivePersonKeys, fromHex, toBase64Url } from '#crypto';
 import type { Backend, PersonKeys } from '#crypto';
-import { createClient, emptyVault, openVault, sealVault, TRUST_NODE } from '#node/client';
-import type { Hit, PhrClient, Vault } from '#node/client';
+import { createClient, emptyVault, openVault, sealVault, TRUST_NODE } from '#client/sdk';
+import type { Hit, PhrClient, Vault } from '#client/sdk';
 import { createNativeBackend } from '#crypto/native';
-import type { BeginArgs, PublicKeysJson, Via } from './commands.ts';
-import { recordingFetch, tamperingFetch } from './wire.ts';
+import type { BeginArgs, PublicKeysJson, Via } from './protocol.ts';
+import { recordingFetch, tamperingFetch } from './instrumented-fetch.ts';
 
 const ROOT_BYTES = 32;
 

@@ -18,8 +18,8 @@ import {
   decodeProxyAnswer,
   errorSchema,
   purposeCommitment,
-} from '#node/client';
-import type { GrantPart } from '#node/client';
+} from '#client/sdk';
+import type { GrantPart } from '#client/sdk';
 import type { Handlers } from './handlers.ts';
 import { foundJson, hitsOf, openedJson } from './record-handlers.ts';
 import type { PersonSession } from './session.ts';

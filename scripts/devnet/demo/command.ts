@@ -2,13 +2,13 @@ import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { EXIT, flagOption, numberOption, textOption } from '../node-cli.ts';
 import type { CliIo, Command, ExitCode } from '../node-cli.ts';
-import { endNodes } from '../nodes.ts';
+import { endNodes } from '../processes/lifecycle.ts';
 import { planDevnet, SEED_DEFAULT } from '../plan.ts';
 import { findFreeBasePort } from '../ports.ts';
 import { requireNotRunning } from '../prepare.ts';
-import { bringUp, DATA_DEFAULT } from '../up.ts';
+import { bringUp, DATA_DEFAULT } from '../commands/up.ts';
 import { beginCapture, outcomeText, playSteps, STEPS } from './run.ts';
-import { World } from './world.ts';
+import { World } from './context.ts';
 
 /** The mission is written for these four. */
 const NODES = 4;

@@ -1,8 +1,8 @@
-import type { NodeStatus } from '#node/client';
+import type { NodeStatus } from '#client/sdk';
 import { poll } from '../poll.ts';
-import { viewNodes } from '../readiness.ts';
+import { viewNodes } from '../processes/readiness.ts';
 import { Untrue } from './step.ts';
-import type { World } from './world.ts';
+import type { World } from './context.ts';
 
 /** The status of the named nodes (all by default) that answer now. */
 export async function statusesOf(

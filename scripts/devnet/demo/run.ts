@@ -14,7 +14,7 @@ import { auditStep } from './step-10-audit.ts';
 import { canariesStep } from './step-11-canaries.ts';
 import { Untrue } from './step.ts';
 import type { DemoStep } from './step.ts';
-import type { World } from './world.ts';
+import type { World } from './context.ts';
 
 export const STEPS: readonly DemoStep[] = [
   peopleStep,

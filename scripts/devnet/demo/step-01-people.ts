@@ -2,8 +2,8 @@ import type { ActorProcess } from '../actor/actor-process.ts';
 import { readStatus } from '../node-cli.ts';
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { claimRefused } from './world.ts';
-import type { World } from './world.ts';
+import { claimRefused } from './context.ts';
+import type { World } from './context.ts';
 
 const APPLICANTS = [
   { name: 'maria', home: 'north', role: 'patient' },

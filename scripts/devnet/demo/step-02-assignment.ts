@@ -1,6 +1,6 @@
 import { claim, claimEqual } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { claimRefused } from './world.ts';
+import { claimRefused } from './context.ts';
 
 /** Assignment takes effect when the patient's side has sealed her seeds to the doctor. */
 export const assignmentStep: DemoStep = {

@@ -1,9 +1,9 @@
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
 import { agreement } from './network-state.ts';
-import { digestsOfBundle } from './oracle.ts';
-import { MARIA_BUNDLE, TOM_BUNDLE } from './world.ts';
-import type { World } from './world.ts';
+import { digestsOfBundle } from './expected-digests.ts';
+import { MARIA_BUNDLE, TOM_BUNDLE } from './context.ts';
+import type { World } from './context.ts';
 
 /** A day and a bit over the turn of a month: half the readings are in October, half in November. */
 export const WEARABLE_START_MS = Date.UTC(2026, 9, 31, 12);

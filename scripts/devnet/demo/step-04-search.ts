@@ -1,9 +1,9 @@
-import { monthsBetween } from '#node/records';
+import { monthsBetween } from '#client/clinical';
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { digestsOfLoinc } from './oracle.ts';
-import { claimRefused, MARIA_BUNDLE, noted } from './world.ts';
-import type { World } from './world.ts';
+import { digestsOfLoinc } from './expected-digests.ts';
+import { claimRefused, MARIA_BUNDLE, noted } from './context.ts';
+import type { World } from './context.ts';
 
 /** Body weight (LOINC), of which Maria's bundle has one a visit. */
 const BODY_WEIGHT = '29463-7';

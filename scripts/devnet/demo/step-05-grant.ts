@@ -1,8 +1,8 @@
-import { monthsUntil } from '#node/client';
-import { identifyProcess, processState } from '../process-table.ts';
+import { monthsUntil } from '#client/sdk';
+import { identifyProcess, processState } from '../processes/process-table.ts';
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { claimRefused, noted } from './world.ts';
+import { claimRefused, noted } from './context.ts';
 
 /** Long enough to reach the next month from any date. */
 const DAYS = 45;

@@ -1,8 +1,8 @@
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
 import { GRANTED_CATEGORY, THRESHOLD } from './step-05-grant.ts';
-import { claimRefused, noted } from './world.ts';
-import type { World } from './world.ts';
+import { claimRefused, noted } from './context.ts';
+import type { World } from './context.ts';
 
 /** Bob reads what was granted through proxies elsewhere, and tries what was not. */
 export const delegateStep: DemoStep = {

@@ -1,8 +1,8 @@
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
 import { GRANTED_CATEGORY, GRANTED_MONTH, THRESHOLD } from './step-05-grant.ts';
-import { noted } from './world.ts';
-import type { World } from './world.ts';
+import { noted } from './context.ts';
+import type { World } from './context.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -1,11 +1,11 @@
-import { signalNode, startNode } from '../nodes.ts';
-import { playNight, prepareCard } from './emergency-night.ts';
+import { signalNode, startNode } from '../processes/lifecycle.ts';
+import { playNight, prepareCard } from './emergency-access.ts';
 import { agreement, statusesOf, statusWhere } from './network-state.ts';
 import { claim, claimEqual, claimSame, Untrue } from './step.ts';
 import type { DemoStep } from './step.ts';
 import { progressOf } from './step-03-upload.ts';
-import { claimRefused } from './world.ts';
-import type { World } from './world.ts';
+import { claimRefused } from './context.ts';
+import type { World } from './context.ts';
 
 const BURST_START_MS = Date.UTC(2026, 11, 1);
 const BURST_RECORDS = 160;

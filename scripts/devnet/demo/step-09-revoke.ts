@@ -1,8 +1,8 @@
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
 import { GRANTED_CATEGORY, GRANTED_MONTH, THRESHOLD } from './step-05-grant.ts';
-import { claimRefused, noted } from './world.ts';
-import type { World } from './world.ts';
+import { claimRefused, noted } from './context.ts';
+import type { World } from './context.ts';
 
 /** From the block of the revocation on every single proxy refuses, even what was requested before. */
 export const revokeStep: DemoStep = {

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { genesisFile } from '../prepare.ts';
-import { verifyOffline } from './offline.ts';
+import { verifyOffline } from './offline-verification.ts';
 import { claim, claimEqual, claimSame } from './step.ts';
 import type { DemoStep } from './step.ts';
-import { noted } from './world.ts';
+import { noted } from './context.ts';
 
 /** How many single-bit forgeries of the export are tried. */
 const FORGERIES = 6;

@@ -8,11 +8,11 @@ import type { Needle } from '../canary/needles.ts';
 import { mergeScans, scanDirectory } from '../canary/scan-files.ts';
 import type { ScanResult } from '../canary/scan-files.ts';
 import { scanMemory } from '../canary/scan-memory.ts';
-import { nodeFiles } from '../node-process.ts';
+import { nodeFiles } from '../processes/spawn.ts';
 import { aliveProcesses, requireState } from '../state-file.ts';
 import { claim, claimEqual, Untrue } from './step.ts';
 import type { DemoStep } from './step.ts';
-import type { World } from './world.ts';
+import type { World } from './context.ts';
 
 /** Family names of the two patients' real records: no canaries of ours, and no business of a node's either. */
 const FAMILY_NAMES = ['McCullough561', 'Hermiston71'];

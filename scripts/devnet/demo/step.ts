@@ -1,4 +1,4 @@
-import type { World } from './world.ts';
+import type { World } from './context.ts';
 
 /** One claim of the mission, played and asserted. */
 export interface DemoStep {

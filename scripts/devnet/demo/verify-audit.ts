@@ -2,7 +2,7 @@ import dgram from 'node:dgram';
 import { readFileSync } from 'node:fs';
 import net from 'node:net';
 import { nobleBackend, toHex } from '#crypto';
-import { verifyAudit } from '#node/client';
+import { verifyAudit } from '#client/sdk';
 
 /** Verifies an exported audit from two files alone. Arguments: genesis, URL that must not be reachable, exports. */
 const refuse = (): never => {

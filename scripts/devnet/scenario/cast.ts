@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeGenesis } from '#consensus/ledger';
 import { toHex } from '#crypto';
-import type { PhrClient } from '#node/client';
+import type { PhrClient } from '#client/sdk';
 import { PersonSession } from '../actor/session.ts';
 import { DevnetError } from '../devnet-error.ts';
 import type { DevnetPlan } from '../plan.ts';

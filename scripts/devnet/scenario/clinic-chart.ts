@@ -15,16 +15,16 @@ import {
   recordBloodGroup,
   UCUM,
   WEIGHT,
-} from '#node/records';
-import type { Authored } from '#node/records';
-import type { UploadRecord } from '#node/client';
-import { FIXTURES } from '../programs.ts';
+} from '#client/clinical';
+import type { Authored } from '#client/clinical';
+import type { UploadRecord } from '#client/sdk';
+import { FIXTURES } from '../entry-points.ts';
 import { numberOf } from './clinic-people.ts';
 import type { ClinicPerson } from './clinic-people.ts';
 import { LABORATORY, PROFILES } from './clinic-profiles.ts';
 import type { ChartProfile, LaboratoryTest } from './clinic-profiles.ts';
-import { drawFrom } from './draw.ts';
-import type { Draw } from './draw.ts';
+import { drawFrom } from './seeded-random.ts';
+import type { Draw } from './seeded-random.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const SNOMED = 'http://snomed.info/sct';

@@ -1,10 +1,10 @@
 import { crc32, deflateSync } from 'node:zlib';
-import { attach, encodeResource } from '#node/records';
-import type { UploadRecord } from '#node/client';
+import { attach, encodeResource } from '#client/clinical';
+import type { UploadRecord } from '#client/sdk';
 import { recordOfResource } from './clinic-chart.ts';
 import { CLINIC_PEOPLE, nameOf } from './clinic-people.ts';
 import type { ClinicPerson } from './clinic-people.ts';
-import { drawFrom } from './draw.ts';
+import { drawFrom } from './seeded-random.ts';
 import { PROFILES } from './clinic-profiles.ts';
 
 const DAY_MS = 24 * 3_600_000;

@@ -1,6 +1,6 @@
-import { emptyProfile } from '#node/client';
-import type { Profile } from '#node/client';
-import { drawFrom } from './draw.ts';
+import { emptyProfile } from '#client/sdk';
+import type { Profile } from '#client/sdk';
+import { drawFrom } from './seeded-random.ts';
 
 /** Who lives in the scenario `clinic`. Invented people; two of the charts are of Synthea. */
 export type ClinicRole = 'patient' | 'doctor' | 'researcher' | 'auditor' | 'administrator';

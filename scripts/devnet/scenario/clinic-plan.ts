@@ -1,6 +1,6 @@
 import type { DevnetPlan } from '../plan.ts';
-import { studyPurpose } from '#node/records';
-import type { Study } from '#node/records';
+import { studyPurpose } from '#client/clinical';
+import type { Study } from '#client/clinical';
 import { DevnetError } from '../devnet-error.ts';
 import { administratorsOf, CLINIC_PEOPLE } from './clinic-people.ts';
 import type { ClinicPerson } from './clinic-people.ts';

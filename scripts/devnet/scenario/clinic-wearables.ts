@@ -1,8 +1,8 @@
 import { DOMAIN, hash, utf8 } from '#crypto';
-import { recordOf } from '#node/gateway';
-import type { UploadRecord } from '#node/client';
-import { simulateWearable } from '#node/records';
-import { seedNumber } from './draw.ts';
+import { recordOf } from '#client/gateway';
+import type { UploadRecord } from '#client/sdk';
+import { simulateWearable } from '#client/clinical';
+import { seedNumber } from './seeded-random.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** One reading in this time, of four signs in turn: each sign every five minutes. */

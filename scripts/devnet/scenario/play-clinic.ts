@@ -1,4 +1,4 @@
-import { deviceAnswer } from '#node/client';
+import { deviceAnswer } from '#client/sdk';
 import type { CliIo } from '../node-cli.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { openAccounts } from './accounts.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import type { UploadRecord } from '#node/client';
-import { encodeSummary, parseResource } from '#node/records';
+import type { UploadRecord } from '#client/sdk';
+import { encodeSummary, parseResource } from '#client/clinical';
 import { DevnetError } from '../devnet-error.ts';
 import { chartOf } from './clinic-chart.ts';
 import type { ClinicPlan, PlannedEmergency } from './clinic-plan.ts';

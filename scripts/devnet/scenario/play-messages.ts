@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
-import type { UploadRecord } from '#node/client';
-import { encodeResource, messageKeyword, messageResource, wordsOf } from '#node/records';
-import type { MessageParty } from '#node/records';
+import type { UploadRecord } from '#client/sdk';
+import { encodeResource, messageKeyword, messageResource, wordsOf } from '#client/clinical';
+import type { MessageParty } from '#client/clinical';
 import { recordOfResource } from './clinic-chart.ts';
 import { CLINIC_PEOPLE, nameOf } from './clinic-people.ts';
 import type { Stage } from './play-clinic.ts';

@@ -1,6 +1,6 @@
 import { toHex, utf8 } from '#crypto';
-import { ClientError } from '#node/client';
-import { consentRecord, purposeOf } from '#node/records';
+import { ClientError } from '#client/sdk';
+import { consentRecord, purposeOf } from '#client/clinical';
 import { sharingHandlers } from '../actor/sharing-handlers.ts';
 import type { Stage } from './play-clinic.ts';
 import { listed } from './clinic-people.ts';

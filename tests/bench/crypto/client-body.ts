@@ -8,7 +8,7 @@ import {
 } from '#crypto';
 import type { Backend, CID } from '#crypto';
 import type { Bodies } from '../../../crypto/backend/backend.ts';
-import { contentPieces, decodeContent } from '../../../node/client/records/content.ts';
+import { contentPieces, decodeContent } from '../../../client/sdk/records/content.ts';
 
 /** One record as the client seals and opens it, envelope, header and proof included; blocks go to and come from memory. */
 export interface ClientBody {

@@ -14,8 +14,11 @@ const WAIT_SECONDS = '1800';
 const vitestOn = (path: string): string[] => ['node_modules/vitest/vitest.mjs', 'run', path];
 
 const PARTS: Readonly<Record<string, { args: string[]; environment: NodeJS.ProcessEnv }>> = {
-  seals: { args: ['tests/bench/crypto/seals.ts'], environment: {} },
-  flips: { args: vitestOn('tests/unit/crypto/bit-flips.long.test.ts'), environment: { PHR_LONG: '1' } },
+  seals: { args: ['tests/bench/crypto/nonce-uniqueness.ts'], environment: {} },
+  flips: {
+    args: vitestOn('tests/unit/crypto/attacks/bit-flips.long.test.ts'),
+    environment: { PHR_LONG: '1' },
+  },
   fuzz: {
     args: vitestOn('tests/property/crypto/fuzz.slow.test.ts'),
     environment: { PHR_FUZZ_SECONDS: process.env['PHR_FUZZ_SECONDS'] ?? '60' },

@@ -19,7 +19,7 @@ import { chainIdOf, decodeGenesis, readNextSequence, signTransaction, storedHash
 import type { Bodies, Transaction, TransactionKind } from '#consensus/ledger';
 import { LedgerApplication } from '#node/runtime';
 import { openLedgerStore } from '#storage';
-import { nodeFiles } from '../../../scripts/devnet/node-process.ts';
+import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import type { DevnetPlan } from '../../../scripts/devnet/plan.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { nodeRootOf, personKeysOf } from '../../../scripts/devnet/seeded-keys.ts';

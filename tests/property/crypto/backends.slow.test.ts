@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { equalBytes, nobleBackend } from '#crypto';
 import { GROUP_ORDER, scalarToBytes } from '../../../crypto/scalar.ts';
-import { flipBit, nativeBackend } from '../../unit/crypto/cast.ts';
+import { flipBit, nativeBackend } from '../../unit/crypto/fixtures.ts';
 import { fc } from '../../seeded.ts';
 
 const scalar = fc.bigInt({ min: 1n, max: GROUP_ORDER - 1n });

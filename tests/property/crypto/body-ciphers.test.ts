@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { createChunkCipher, webBodies } from '../../../crypto/record/chunk-cipher.ts';
-import { bytesOf, flipBit, nativeBackend } from '../../unit/crypto/cast.ts';
+import { bytesOf, flipBit, nativeBackend } from '../../unit/crypto/fixtures.ts';
 import { fc } from '../../seeded.ts';
 
 const dek = bytesOf('dek');

@@ -39,7 +39,7 @@ import {
   nodes,
   sealFor,
   watch,
-} from '../../unit/crypto/cast.ts';
+} from '../../unit/crypto/fixtures.ts';
 import { fc, SEED } from '../../seeded.ts';
 import { byTier } from '../../tier.ts';
 

@@ -35,7 +35,7 @@ import {
   nativeBackend,
   sealFor,
   watch,
-} from '../../unit/crypto/cast.ts';
+} from '../../unit/crypto/fixtures.ts';
 import { fc } from '../../seeded.ts';
 
 const laboratory = compartmentOf();

@@ -1,7 +1,7 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
 import type { Backend } from '#crypto';
-import { encodeWire, RANGE_BLOCKS_MAX } from '../../../node/runtime/consensus-wire.ts';
+import { encodeWire, RANGE_BLOCKS_MAX } from '../../../node/consensus/messages.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();

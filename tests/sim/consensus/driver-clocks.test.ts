@@ -1,7 +1,7 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
-import { HEAD_FRESH_MS } from '../../../node/runtime/consensus-heads.ts';
-import { encodeWire } from '../../../node/runtime/consensus-wire.ts';
+import { HEAD_FRESH_MS } from '../../../node/consensus/head-statements.ts';
+import { encodeWire } from '../../../node/consensus/messages.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();

@@ -17,12 +17,8 @@ import {
 import type { Block, CommitCertificate, ValidatorSet } from '#consensus';
 import { decodeMessage } from '#consensus/pbft';
 import { createConsensusDriver } from '#node/runtime';
-import type {
-  ConsensusApplication,
-  ConsensusDriver,
-  ConsensusPorts,
-} from '../../../node/runtime/consensus-ports.ts';
-import { decodeWire } from '../../../node/runtime/consensus-wire.ts';
+import type { ConsensusApplication, ConsensusDriver, ConsensusPorts } from '../../../node/consensus/ports.ts';
+import { decodeWire } from '../../../node/consensus/messages.ts';
 import { Queue } from './queue.ts';
 import { Random } from './random.ts';
 

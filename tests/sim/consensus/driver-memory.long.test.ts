@@ -1,6 +1,6 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
-import { encodeWire } from '../../../node/runtime/consensus-wire.ts';
+import { encodeWire } from '../../../node/consensus/messages.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();

@@ -18,7 +18,7 @@ import {
   blockHashOf,
 } from '#consensus/pbft';
 import type { SignedVote, UnverifiedMessage, BlockBody } from '#consensus/pbft';
-import { decodeWire, encodeWire } from '../../../node/runtime/consensus-wire.ts';
+import { decodeWire, encodeWire } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();

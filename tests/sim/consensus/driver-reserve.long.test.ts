@@ -1,7 +1,7 @@
 import { decodeCertificate } from '#consensus';
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
-import { RESERVE_BLOCK_BYTES_MAX, RESERVE_PATIENCE_MS } from '../../../node/runtime/consensus-reserve.ts';
+import { RESERVE_BLOCK_BYTES_MAX, RESERVE_PATIENCE_MS } from '../../../node/consensus/standby-validators.ts';
 import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();

@@ -1,10 +1,10 @@
 import { createNativeBackend } from '#crypto/native';
 import { describe, expect, test } from 'vitest';
-import { RESERVE_BLOCK_BYTES_MAX } from '../../../node/runtime/consensus-reserve.ts';
+import { RESERVE_BLOCK_BYTES_MAX } from '../../../node/consensus/standby-validators.ts';
 import { encodeCertificate, encodeBlock, bitmapOf, quorum } from '#consensus';
 import { DOMAIN, signTagged } from '#crypto';
 import { voteBytes, hashHeader } from '#consensus';
-import { encodeWire } from '../../../node/runtime/consensus-wire.ts';
+import { encodeWire } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 import { Random } from './random.ts';
 

@@ -3,8 +3,8 @@ import { createNativeBackend } from '#crypto/native';
 import { DOMAIN, signTagged, toHex } from '#crypto';
 import { bitmapOf, decodeBlock, encodeBlock, encodeCertificate, hashHeader, voteBytes } from '#consensus';
 import type { Fork } from '#node/runtime';
-import { encodeWire } from '../../../node/runtime/consensus-wire.ts';
-import type { CertifiedBytes } from '../../../node/runtime/consensus-wire.ts';
+import { encodeWire } from '../../../node/consensus/messages.ts';
+import type { CertifiedBytes } from '../../../node/consensus/messages.ts';
 import { CHAIN, DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();

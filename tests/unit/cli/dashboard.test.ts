@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DIST } from '../../../dashboard/assets.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
-import { releaseOf } from '../../../dashboard/release.ts';
+import { releaseOf } from '../../../dashboard/build-manifest.ts';
 import { serveFake } from '../dashboard/harness.ts';
 import type { Served } from '../dashboard/harness.ts';
 import { phr } from './run-phr.ts';

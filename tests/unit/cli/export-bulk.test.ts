@@ -2,8 +2,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { writeBulkFolder } from '../../../node/cli/export-bulk.ts';
-import { BUNDLES, entriesOf } from '../records/synthea.ts';
+import { writeBulkFolder } from '../../../cli/commands/export/bulk-data.ts';
+import { BUNDLES, entriesOf } from '../clinical/synthea.ts';
 import { phr } from './run-phr.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'phr-bulk-'));

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { lookAtFile } from '../../../dashboard/app/worker/patient/import.ts';
-import type { WorkerContext } from '../../../dashboard/app/worker/context.ts';
-import { answersOf } from '../../../node/cli/import-answers.ts';
-import { INPUTS } from '../records/import-inputs.ts';
-import { SAMSUNG_DAYS, SAMSUNG_WALKS } from '../records/table-inputs.ts';
+import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
+import { answersOf } from '../../../cli/commands/import/options.ts';
+import { INPUTS } from '../clinical/import/import-inputs.ts';
+import { SAMSUNG_DAYS, SAMSUNG_WALKS } from '../clinical/import/table-inputs.ts';
 import { phr } from './run-phr.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-inputs-'));
@@ -126,7 +126,7 @@ it('takes the steps of a day from one table of a folder, and from any table alon
 it('writes all of it into a pipe that takes a part at a time', async () => {
   const rows = Array.from({ length: 1500 }, (_, i) => `2026-02-03T07:00:00Z,x${i}`);
   writeFileSync(join(folder, 'wrong.csv'), `time,pulse\n${rows.join('\n')}\n`);
-  const main = join(import.meta.dirname, '../../../node/main.ts');
+  const main = join(import.meta.dirname, '../../../cli/main.ts');
   const run = spawn(process.execPath, [main, 'import', '--dry-run', '--json', 'wrong.csv'], { cwd: folder });
   let out = '';
   for await (const piece of run.stdout) out += String(piece);

@@ -11,12 +11,12 @@ import {
   monthsBetween,
   parseResource,
   recordContextOf,
-} from '#node/records';
+} from '#client/clinical';
 import { toHex } from '#crypto';
-import { ImportJournal, undoImport } from '../../../node/cli/import-journal.ts';
-import { emptyReport, runImport } from '../../../node/cli/import-run.ts';
-import { admit, openClinic } from '../client/clinic.ts';
-import type { Clinic } from '../client/clinic.ts';
+import { ImportJournal, undoImport } from '../../../cli/commands/import/undo-journal.ts';
+import { emptyReport, runImport } from '../../../cli/commands/import/run.ts';
+import { admit, openClinic } from '../sdk/support/clinic.ts';
+import type { Clinic } from '../sdk/support/clinic.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'phr-undo-'));
 afterAll(() => rmSync(folder, { recursive: true }));

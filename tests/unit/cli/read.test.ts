@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { BUNDLES } from '../records/synthea.ts';
-import { allergy, condition, observation, patient } from '../records/reading/sample.ts';
+import { BUNDLES } from '../clinical/synthea.ts';
+import { allergy, condition, observation, patient } from '../clinical/display/sample-resources.ts';
 import { phr } from './run-phr.ts';
 
 const NOW = ['--now', '2026-12-18T12:00:00Z'];

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { AccountNode } from '../client/account-node.ts';
-import { openClinic } from '../client/clinic.ts';
-import type { Clinic } from '../client/clinic.ts';
+import { AccountNode } from '../sdk/support/account-node.ts';
+import { openClinic } from '../sdk/support/clinic.ts';
+import type { Clinic } from '../sdk/support/clinic.ts';
 import { phr } from './run-phr.ts';
 
 const cwd = mkdtempSync(join(tmpdir(), 'phr-replace-keys-'));

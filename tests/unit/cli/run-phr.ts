@@ -1,5 +1,5 @@
-import { runCli } from '#node/cli';
-import type { CliIo, StartNode } from '#node/cli';
+import { runCli } from '#cli';
+import type { CliIo, StartNode } from '#cli';
 
 const noNode: StartNode = () => Promise.reject(new Error('no node in this test'));
 /** Runs one command line and collects what it says. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { loadConfig, readNodeKeyFile } from '#node/config';
-import { proxySite, serviceUnit } from '../../../node/cli/setup/service-files.ts';
+import { proxySite, serviceUnit } from '../../../cli/commands/setup/service-files.ts';
 import { tlsFiles } from '../tls-files.ts';
 import { phr } from './run-phr.ts';
 

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { EXIT } from '../../../node/cli/command.ts';
-import type { CliIo, Command } from '../../../node/cli/command.ts';
-import { runCommandLine } from '../../../node/cli/command-line.ts';
-import { phrCommandLine } from '../../../node/cli/phr.ts';
-import { displayOf, progressLine } from '../../../node/cli/progress-line.ts';
-import { foldHelp, foldLine, foldUsage, usageWords } from '../../../node/cli/terminal-text.ts';
+import { EXIT } from '../../../cli/command.ts';
+import type { CliIo, Command } from '../../../cli/command.ts';
+import { runCommandLine } from '../../../cli/command-line.ts';
+import { phrCommandLine } from '../../../cli/program.ts';
+import { displayOf, progressLine } from '../../../cli/terminal/progress.ts';
+import { foldHelp, foldLine, foldUsage, usageWords } from '../../../cli/terminal/text.ts';
 import { phr } from './run-phr.ts';
 
 const { commands } = phrCommandLine(() => Promise.reject(new Error('no node in this test')));

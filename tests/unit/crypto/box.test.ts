@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { BOX_OVERHEAD_BYTES, openBox, sealBox, utf8 } from '#crypto';
-import { alice, backends, bob, eve, flipBit } from './cast.ts';
+import { alice, backends, bob, eve, flipBit } from './fixtures.ts';
 
 describe.each(backends)('sealed boxes on $name', (backend) => {
   const context = utf8('context');

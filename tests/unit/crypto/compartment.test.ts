@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { deriveCompartment, toHex, writerKit } from '#crypto';
-import { alice, bob, bytesOf, compartmentOf, nativeBackend } from './cast.ts';
+import { alice, bob, bytesOf, compartmentOf, nativeBackend } from './fixtures.ts';
 
 describe('compartments', () => {
   it('gives every category, generation, period and seed keys of its own', () => {

@@ -40,8 +40,8 @@ import {
   nativeBackend,
   nodes,
   sealFor,
-} from './cast.ts';
-import { openingOf, sealedOf } from './sharing-forgery.ts';
+} from './fixtures.ts';
+import { openingOf, sealedOf } from './sharing/sharing-forgery.ts';
 
 const encoding = expect.objectContaining({ code: 'encoding' });
 

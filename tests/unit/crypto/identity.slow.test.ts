@@ -12,7 +12,7 @@ import {
 } from '#crypto/identity';
 import type { IdentityKeys } from '#crypto/identity';
 import { createNativeBackend } from '#crypto/native';
-import { bytesOf } from './cast.ts';
+import { bytesOf } from './fixtures.ts';
 
 const backend = await createNativeBackend();
 const north = deriveIdentityKeys(new Uint8Array(32).fill(1));

@@ -26,7 +26,7 @@ import {
   nativeBackend,
   sealFor,
   watch,
-} from './cast.ts';
+} from './fixtures.ts';
 
 const laboratory = compartmentOf();
 const WORDS = Array.from({ length: 12 }, (_, i) => `loinc:${4000 + i}-1`);

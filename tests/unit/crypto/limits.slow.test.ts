@@ -46,7 +46,7 @@ import {
   nativeBackend,
   sealFor,
   watch,
-} from './cast.ts';
+} from './fixtures.ts';
 
 const refusal = (code: string) => expect.objectContaining({ name: 'CryptoError', code });
 const laboratory = compartmentOf();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { keywordKey, laneIndexKey, normaliseKeyword, searchTag, toHex, writerKit } from '#crypto';
-import { alice, bytesOf, compartmentOf, nativeBackend, watch } from './cast.ts';
+import { alice, bytesOf, compartmentOf, nativeBackend, watch } from './fixtures.ts';
 
 const compartment = compartmentOf();
 const lane = laneIndexKey(compartment.ix, watch.id);

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 
-const SCRIPT = fileURLToPath(new URL('../../bench/crypto/stream.ts', import.meta.url));
+const SCRIPT = fileURLToPath(new URL('../../bench/crypto/stream-memory.ts', import.meta.url));
 const MEGABYTES = 128;
 /** What the engine's young generation and the file system's buffers take, however long the stream is. */
 const GROWTH_MB_MAX = 45;

@@ -12,7 +12,7 @@ import {
   nativeBackend,
   nodes,
   watch,
-} from './cast.ts';
+} from './fixtures.ts';
 
 const laboratory = compartmentOf();
 

@@ -1,6 +1,6 @@
 import { linkOf, nobleBackend, sha256, utf8 } from '#crypto';
 import type { CID } from '#crypto';
-import type { BlockEvent, NodeStatus } from '#node/client';
+import type { BlockEvent, NodeStatus } from '#client/sdk';
 import type { RecordedRefusal } from '#node/proxy';
 import { ServiceError } from '#node/services';
 import type {

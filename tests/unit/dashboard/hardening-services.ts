@@ -2,8 +2,8 @@ import { decode } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
 import { Hardener, signHost } from '#node/services';
 import type { HardeningAnswer } from '#node/services';
-import type { FakeNetwork } from '../client/fake-node.ts';
-import { urlOf } from '../client/fake-wire.ts';
+import type { FakeNetwork } from '../sdk/support/fake-network.ts';
+import { urlOf } from '../sdk/support/fake-responses.ts';
 import { backend, FakeServices } from './fake-services.ts';
 
 const LEDGER_ROUTES = /\/(genesis|institutions|changes|head)$/;

@@ -1,5 +1,5 @@
 import { encode, linkOf, utf8 } from '#crypto';
-import { API_PREFIX, ROUTES, STORE_CONTENT_TYPE } from '#node/client';
+import { API_PREFIX, ROUTES, STORE_CONTENT_TYPE } from '#client/sdk';
 import type { FakeServices } from './fake-services.ts';
 import { hexOf } from './fake-services.ts';
 import { transactionOf } from './harness.ts';

@@ -4,13 +4,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseBundle } from '#node/records';
-import { digestsOfBundle, digestsOfLoinc } from '../../../scripts/devnet/demo/oracle.ts';
+import { parseBundle } from '#client/clinical';
+import { digestsOfBundle, digestsOfLoinc } from '../../../scripts/devnet/demo/expected-digests.ts';
 import { outcomeText, playSteps, STEPS } from '../../../scripts/devnet/demo/run.ts';
 import { claim, claimEqual, claimSame, Untrue } from '../../../scripts/devnet/demo/step.ts';
 import type { DemoStep } from '../../../scripts/devnet/demo/step.ts';
-import { MARIA_BUNDLE, TOM_BUNDLE } from '../../../scripts/devnet/demo/world.ts';
-import type { World } from '../../../scripts/devnet/demo/world.ts';
+import { MARIA_BUNDLE, TOM_BUNDLE } from '../../../scripts/devnet/demo/context.ts';
+import type { World } from '../../../scripts/devnet/demo/context.ts';
 
 const world = { signal: new AbortController().signal } as World;
 const step = (number: number, needs: number[], run: () => Promise<string>): DemoStep => ({

@@ -6,16 +6,20 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { decodeGenesis, verifyGenesis } from '#consensus/ledger';
 import { deriveNodeKeys, nobleBackend, toHex } from '#crypto';
 import { loadConfig, readNodeKeyFile } from '#node/config';
-import { signalNode, startNode, endNodes } from '../../../scripts/devnet/nodes.ts';
-import { nodeFiles } from '../../../scripts/devnet/node-process.ts';
+import { signalNode, startNode, endNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { planDevnet, portsOf } from '../../../scripts/devnet/plan.ts';
 import { findFreeBasePort, requireFreePorts } from '../../../scripts/devnet/ports.ts';
 import { genesisFile, genesisOf, prepareDevnet, removeDevnet } from '../../../scripts/devnet/prepare.ts';
-import { identifyProcess, processState, signalProcess } from '../../../scripts/devnet/process-table.ts';
-import { viewNodes } from '../../../scripts/devnet/readiness.ts';
+import {
+  identifyProcess,
+  processState,
+  signalProcess,
+} from '../../../scripts/devnet/processes/process-table.ts';
+import { viewNodes } from '../../../scripts/devnet/processes/readiness.ts';
 import { nodeRootOf } from '../../../scripts/devnet/seeded-keys.ts';
 import { readState, requireState } from '../../../scripts/devnet/state-file.ts';
-import { bringUp } from '../../../scripts/devnet/up.ts';
+import { bringUp } from '../../../scripts/devnet/commands/up.ts';
 
 const ENTRY = join(import.meta.dirname, 'pretend-node.ts');
 const directories: string[] = [];

@@ -8,9 +8,9 @@ import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts
 import { planClinic, requireClinicHomes, STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
 import { wearableMonth } from '../../../scripts/devnet/scenario/clinic-wearables.ts';
 import { scenarioNamed } from '../../../scripts/devnet/scenario/scenario.ts';
-import { isObject, objectsOf, textOf } from '../../../node/records/resource.ts';
-import { decodeSamples } from '#node/records';
-import type { UploadRecord } from '#node/client';
+import { isObject, objectsOf, textOf } from '../../../client/clinical/resource.ts';
+import { decodeSamples } from '#client/clinical';
+import type { UploadRecord } from '#client/sdk';
 
 const NOW_MS = Date.UTC(2026, 10, 22, 13, 5);
 const devnet = (seed = 'demo', nodes = 4) => planDevnet({ seed, nodes, basePort: 9000 });

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { shareWithBob, writeUnderLostKey } from '../client/gaps.ts';
-import { callerOf, openDoor, recordOf, refusal, resourcesOf, routerOf } from './door.ts';
-import type { Answer, Door } from './door.ts';
+import { shareWithBob, writeUnderLostKey } from '../sdk/support/search-gaps.ts';
+import { callerOf, openDoor, recordOf, refusal, resourcesOf, routerOf } from './router-fixture.ts';
+import type { Answer, Door } from './router-fixture.ts';
 
 const allergy = (text: string) =>
   recordOf({ resourceType: 'AllergyIntolerance', code: { text }, recordedDate: '2026-11-02' });

@@ -3,11 +3,11 @@ import { createLocalJWKSet, exportJWK, generateKeyPair, jwtVerify, SignJWT } fro
 import type { JSONWebKeySet } from 'jose';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { jsonOfXml } from '#node/records';
-import { FhirServer, parseClients } from '#node/fhir';
+import { jsonOfXml } from '#client/clinical';
+import { FhirServer, parseClients } from '#client/fhir';
 import { until } from '../../until.ts';
-import { openDoor, recordOf } from './door.ts';
-import type { Door, SeenBundle } from './door.ts';
+import { openDoor, recordOf } from './router-fixture.ts';
+import type { Door, SeenBundle } from './router-fixture.ts';
 
 const TOKEN = 'a-token-of-a-test-that-is-long-enough-0123';
 const RESULT = {

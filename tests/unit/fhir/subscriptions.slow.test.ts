@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Access, FhirServer, parseClients } from '#node/fhir';
-import type { Router } from '#node/fhir';
-import { callerOf, openDoor, recordOf, routerOf } from './door.ts';
-import type { Door, SeenBundle } from './door.ts';
+import { Access, FhirServer, parseClients } from '#client/fhir';
+import type { Router } from '#client/fhir';
+import { callerOf, openDoor, recordOf, routerOf } from './router-fixture.ts';
+import type { Door, SeenBundle } from './router-fixture.ts';
 import { until } from '../../until.ts';
 
 const GUIDE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';

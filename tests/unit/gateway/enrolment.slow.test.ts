@@ -11,10 +11,10 @@ import {
   inviteDevice,
   readAnswer,
   readEnrolmentCode,
-} from '#node/client';
-import { enrolGateway, openGatewayHome } from '#node/gateway';
-import { FakeNetwork } from '../client/fake-node.ts';
-import { NOW_MS, PASSPHRASE } from './ward.ts';
+} from '#client/sdk';
+import { enrolGateway, openGatewayHome } from '#client/gateway';
+import { FakeNetwork } from '../sdk/support/fake-network.ts';
+import { NOW_MS, PASSPHRASE } from './gateway-fixture.ts';
 
 const backend = await createNativeBackend();
 const network = new FakeNetwork(backend);

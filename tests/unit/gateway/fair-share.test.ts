@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { sha256 } from '#crypto';
-import { DiskSeal, Intake, Queue, QueueFile, SendLine, SourceLimits } from '#node/gateway';
-import { NOW_MS, pulse } from './ward.ts';
+import { DiskSeal, Intake, Queue, QueueFile, SendLine, SourceLimits } from '#client/gateway';
+import { NOW_MS, pulse } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const MESSAGE = (n: number, count = 1): Uint8Array =>

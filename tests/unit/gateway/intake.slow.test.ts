@@ -11,10 +11,10 @@ import {
   MESSAGE_READINGS_MAX,
   readingsTopic,
   sealMessage,
-} from '#node/gateway';
-import type { Gateway } from '#node/gateway';
-import { linesOfPulse, NOW_MS, pulse, readBack, Ward } from './ward.ts';
-import type { Answer } from './ward.ts';
+} from '#client/gateway';
+import type { Gateway } from '#client/gateway';
+import { linesOfPulse, NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
+import type { Answer } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const YEAR_MS = 365 * 24 * 3_600_000;

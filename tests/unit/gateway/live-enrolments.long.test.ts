@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toBase64Url } from '#crypto';
-import { listEnrolments, openEnrolments, withdrawEnrolment } from '#node/gateway';
-import type { Gateway } from '#node/gateway';
-import { linesOfPulse, PASSPHRASE, pulse, readBack, Ward } from './ward.ts';
+import { listEnrolments, openEnrolments, withdrawEnrolment } from '#client/gateway';
+import type { Gateway } from '#client/gateway';
+import { linesOfPulse, PASSPHRASE, pulse, readBack, Ward } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 let ward: Ward;

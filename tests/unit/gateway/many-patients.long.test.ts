@@ -6,9 +6,15 @@ import { Aedes } from 'aedes';
 import { connectAsync } from 'mqtt';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { listEnrolments, openEnrolments, readingsTopic, sealMessage, withdrawEnrolment } from '#node/gateway';
-import type { Gateway } from '#node/gateway';
-import { linesOfPulse, PASSPHRASE, pulse, readBack, Ward } from './ward.ts';
+import {
+  listEnrolments,
+  openEnrolments,
+  readingsTopic,
+  sealMessage,
+  withdrawEnrolment,
+} from '#client/gateway';
+import type { Gateway } from '#client/gateway';
+import { linesOfPulse, PASSPHRASE, pulse, readBack, Ward } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 /** One ward for all, since each passphrase costs a second; every test has a device of its own. */

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { nobleBackend, sha256 } from '#crypto';
-import { decodeSamples, encodeSamples, vitalSignOf } from '#node/records';
-import { DiskSeal, GatewayClock, Queue, QueueFile, Segmenter, simulateSource } from '#node/gateway';
-import { AHEAD_MS_MAX, BEHIND_MS_MAX, judge } from '#node/gateway';
+import { decodeSamples, encodeSamples, vitalSignOf } from '#client/clinical';
+import { DiskSeal, GatewayClock, Queue, QueueFile, Segmenter, simulateSource } from '#client/gateway';
+import { AHEAD_MS_MAX, BEHIND_MS_MAX, judge } from '#client/gateway';
 import { fc } from '../../seeded.ts';
 
 const HEART_RATE = vitalSignOf('8867-4')!;

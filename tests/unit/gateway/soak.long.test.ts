@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { NOW_MS, pulse, readBack, Ward } from './ward.ts';
+import { NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 const SOURCES = ['watch-1', 'watch-2', 'bed'];

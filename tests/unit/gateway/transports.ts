@@ -2,9 +2,9 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { Aedes } from 'aedes';
 import { connectAsync } from 'mqtt';
-import { answersTopic, readingsTopic, sealMessage } from '#node/gateway';
-import type { Gateway, GatewayInit } from '#node/gateway';
-import type { Answer, Ward } from './ward.ts';
+import { answersTopic, readingsTopic, sealMessage } from '#client/gateway';
+import type { Gateway, GatewayInit } from '#client/gateway';
+import type { Answer, Ward } from './gateway-fixture.ts';
 import { until } from '../../until.ts';
 
 /** One way from a device to a gateway. */

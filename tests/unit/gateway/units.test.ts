@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decodeMessage } from '../../../node/gateway/reading.ts';
+import { decodeMessage } from '../../../client/gateway/intake/device-reading.ts';
 
 const decoded = (reading: object): readonly number[] | undefined => {
   const message = { readings: [{ n: 1, timeMs: 1_770_098_400_000, ...reading }] };

@@ -14,7 +14,7 @@ import {
 } from '#consensus/ledger';
 import { encodeEvidence } from '#consensus/pbft';
 import type { SignedVote } from '#consensus/pbft';
-import { ProxyWorld } from '../proxy/proxy-world.ts';
+import { ProxyWorld } from '../node/proxy/proxy-fixture.ts';
 import { backend, id32, node, standardConsortium } from './consortium.ts';
 import type { Consortium, InstitutionName } from './consortium.ts';
 

@@ -10,10 +10,10 @@ import {
   REPORT_ACTIONS,
   TRANSACTION_KINDS,
 } from '#consensus/ledger';
-import { admit, everything, NOVEMBER, openClinic } from '../client/clinic.ts';
-import type { Clinic } from '../client/clinic.ts';
-import { verifyAudit } from '#node/client';
-import { AUDIT_FORMATS, countAudit, renderAudit } from '../../../node/cli/audit-render.ts';
+import { admit, everything, NOVEMBER, openClinic } from '../sdk/support/clinic.ts';
+import type { Clinic } from '../sdk/support/clinic.ts';
+import { verifyAudit } from '#client/sdk';
+import { AUDIT_FORMATS, countAudit, renderAudit } from '../../../cli/commands/audit/render.ts';
 
 /** What must not be on the ledger in any form: a name, a number, a diagnosis, a code, a keyword, reasons, a condition. */
 const CANARIES = [

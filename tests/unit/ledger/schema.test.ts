@@ -12,7 +12,7 @@ import type { Bodies } from '#consensus/ledger';
 import { kind as declare } from '../../../consensus/ledger/schema/kind.ts';
 import { linkShape, listShape } from '../../../consensus/ledger/shape.ts';
 import { id32, link, person } from './consortium.ts';
-import { bodyOf, scene } from './matrix-scene.ts';
+import { bodyOf, scene } from './permissions/matrix-fixture.ts';
 
 test('no two entries lie in one place', () => {
   const ids = ['a', 'b', 'c'].map(id32);

@@ -4,8 +4,8 @@ import { KINDS, MOVE_WINDOW_MS, TRANSACTION_KINDS } from '#consensus/ledger';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { node, person, standardConsortium } from './consortium.ts';
 import type { Consortium } from './consortium.ts';
-import { ACTORS, bodyOf, newestScene, scene } from './matrix-scene.ts';
-import type { Scene } from './matrix-scene.ts';
+import { ACTORS, bodyOf, newestScene, scene } from './permissions/matrix-fixture.ts';
+import type { Scene } from './permissions/matrix-fixture.ts';
 
 const rowOf = (what: string, chain: Consortium): string => `${what} ${toHex(chain.state.root).slice(0, 16)}`;
 

@@ -15,7 +15,7 @@ function changesHash(file: string) {
 }
 
 it.each([
-  'node/cli/index.ts',
+  'cli/index.ts',
   'dashboard/dist/assets/main.js',
   'scripts/package/phr.cjs',
   'tests/fixtures/fhir/NOTICE',

@@ -28,7 +28,7 @@ it('lists an aliased package under its real name, and each version of a package 
     addPackage('c/node_modules/b', { name: 'b', version: '2.0.0' }),
     addPackage('d/node_modules/b', { name: 'b', version: '2.0.0' }),
   ];
-  expect(listPackages(root, [...modules, 'node/main.ts']).map(({ purl }) => purl)).toEqual([
+  expect(listPackages(root, [...modules, 'cli/main.ts']).map(({ purl }) => purl)).toEqual([
     'pkg:npm/%40real/a@1.0.0',
     'pkg:npm/b@1.0.0',
     'pkg:npm/b@2.0.0',

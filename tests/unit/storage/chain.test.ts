@@ -8,7 +8,7 @@ import { copyLedger, openLedgerStore, readLedgerHead } from '#storage';
 import type { LedgerStore } from '#storage';
 import { ChainFile } from '../../../storage/chain-file.ts';
 import { scratchDirectory } from './scratch-directory.ts';
-import { stateOf } from './state-of.ts';
+import { stateOf } from './state-rows.ts';
 
 const STATE_KEY = utf8('newest height');
 const transactionOf = (height: number): Uint8Array => sha256(uint32(height));

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { sha256, uint32 } from '#crypto';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
-import { DiskWait } from '../../../storage/quick-sync.ts';
+import { DiskWait } from '../../../storage/inline-sync.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { until } from '../../until.ts';
 

@@ -7,9 +7,9 @@ import { describe, expect, it, vi } from 'vitest';
 import { LEDGER_SCHEMA_VERSION, openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
 import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
-import { QueueFile } from '../../../node/gateway/queue-file.ts';
+import { QueueFile } from '../../../client/gateway/queue/database.ts';
 import { scratchDirectory } from './scratch-directory.ts';
-import { stateOf } from './state-of.ts';
+import { stateOf } from './state-rows.ts';
 
 const key = (number: number): Uint8Array => new Uint8Array(32).fill(number);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

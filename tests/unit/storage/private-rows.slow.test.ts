@@ -6,7 +6,7 @@ import { sha256, toHex, uint32, utf8 } from '#crypto';
 import { openLedgerStore } from '#storage';
 import type { LedgerStore } from '#storage';
 import { scratchDirectory } from './scratch-directory.ts';
-import { stateOf } from './state-of.ts';
+import { stateOf } from './state-rows.ts';
 import { until } from '../../until.ts';
 
 /** Small enough that rows go to their places all the time. */

@@ -23,7 +23,7 @@ import {
   writerKit,
   type Backend,
 } from '#crypto';
-import { bytesOf, CHAIN, deterministic } from '../../unit/crypto/cast.ts';
+import { bytesOf, CHAIN, deterministic } from '../../unit/crypto/fixtures.ts';
 
 /** A long artefact stands for itself by its SHA-256. */
 const digest = (bytes: Uint8Array) => ({ bytes: bytes.length, sha256: toHex(sha256(bytes)) });

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { CRYPTO_ERROR_CODES } from '#crypto';
-import { backends } from '../../unit/crypto/cast.ts';
+import { backends } from '../../unit/crypto/fixtures.ts';
 import { AREAS, buildCases } from './build/all.ts';
 import { OPERATION_NAMES, runCase, type VectorCase } from './operations/run.ts';
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { backends } from '../../unit/crypto/cast.ts';
+import { backends } from '../../unit/crypto/fixtures.ts';
 import { artefactsOf } from './artefacts.ts';
 
 const FILES = ['keys', 'compartments', 'tags', 'box', 'record', 'grant'];

@@ -4,7 +4,7 @@ import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';
 import { ml_kem768_x25519 as xWing } from '@noble/post-quantum/hybrid.js';
 import { describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '#crypto';
-import { bytesOf } from '../../unit/crypto/cast.ts';
+import { bytesOf } from '../../unit/crypto/fixtures.ts';
 
 const base64url = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
 const wide = (label: string): Uint8Array =>

@@ -4,7 +4,7 @@ import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { describe, expect, it } from 'vitest';
 import { fromHex, toHex, utf8 } from '#crypto';
 import { scalarToBytes } from '../../../crypto/scalar.ts';
-import { backends } from '../../unit/crypto/cast.ts';
+import { backends } from '../../unit/crypto/fixtures.ts';
 
 describe.each(backends)('RFC 9496 on $name', ({ group }) => {
   it('A.1: small multiples of the generator', () => {

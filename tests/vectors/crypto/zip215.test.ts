@@ -4,7 +4,7 @@ import sodium from 'sodium-native';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, toHex, utf8 } from '#crypto';
 import { goodSignatures } from '#crypto/words';
-import { backends } from '../../unit/crypto/cast.ts';
+import { backends } from '../../unit/crypto/fixtures.ts';
 
 const P = ed25519.Point.Fp.ORDER;
 const MESSAGE = utf8('Zcash');

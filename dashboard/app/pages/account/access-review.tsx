@@ -2,8 +2,8 @@ import { Data, Link, Panel, Summary } from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { Who } from '../../worker/directory.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
 
 /** What a patient's account has set up. New keys change none of it, so she checks it after a replacement. */
 export function AccessReview() {

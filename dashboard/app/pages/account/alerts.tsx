@@ -1,16 +1,16 @@
 import type { ComponentChildren } from 'preact';
 import { Agreed, Empty, Notice, Page as Frame, Time } from '../../design/index.ts';
-import { count } from '../../state/follow-waiting.ts';
+import { count } from '../../state/watch-tasks.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
-import { useQuestion } from '../../state/use-question.ts';
+import { useQuestion } from '../../state/use-confirmation.ts';
 import type { Decision } from '../../worker/account/alert-calls.ts';
 import type { Alert } from '../../worker/account/alerts.ts';
-import { t } from '../../words/translate.ts';
-import { DecisionButton, DecisionQuestion } from '../parts/decision.tsx';
-import type { Proposal } from '../parts/decision.tsx';
-import { personText } from '../parts/names.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { DecisionButton, DecisionQuestion } from '../common/decision.tsx';
+import type { Proposal } from '../common/decision.tsx';
+import { personText } from '../common/name-text.ts';
+import { Ready } from '../common/call-result.tsx';
 
 interface Props<Kind extends Alert['kind'] = Alert['kind']> {
   alert: Extract<Alert, { kind: Kind }>;

@@ -13,10 +13,10 @@ import {
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
 import { MoveForm } from './move-form.tsx';
-import { Question } from '../parts/question.tsx';
+import { Question } from '../common/confirm-dialog.tsx';
 
 type View = OutputOf<'patient.institution'>;
 

@@ -2,7 +2,7 @@ import { Data, Failure, Notice, Progress, RadiosField, Steps } from '../../desig
 import type { Step } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { emptyApplication, patientSteps, profileOf } from '../public/register-steps.tsx';
 import type { Application } from '../public/register-steps.tsx';
 

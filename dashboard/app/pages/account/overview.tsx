@@ -1,12 +1,12 @@
 import { CopyCode, Data, Link, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
-import { LanguageChoice } from '../../shell/language-choice.tsx';
-import { t } from '../../words/translate.ts';
-import { Doors } from '../public/doors.tsx';
-import { useWraps } from './account-name.ts';
-import { MailNotices } from './mail-notices.tsx';
-import { Notifying } from './notifying.tsx';
-import { Ready } from '../parts/ready.tsx';
+import { LanguageChoice } from '../../shell/language-switcher.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Doors } from '../common/link-cards.tsx';
+import { useWraps } from './use-credentials.ts';
+import { MailNotices } from './email-notifications.tsx';
+import { Notifying } from './browser-notifications.tsx';
+import { Ready } from '../common/call-result.tsx';
 
 const PLACES = [
   ['/account/passkeys', 'passkeys'],

@@ -16,14 +16,14 @@ import {
 } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
-import { call } from '../../worker/call.ts';
+import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { useWraps } from './account-name.ts';
-import { Confirm } from './confirm.tsx';
-import { makePasskey } from './new-passkey.ts';
-import { hasPasskeys } from './passkey.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { useWraps } from './use-credentials.ts';
+import { Confirm } from './reauthenticate.tsx';
+import { makePasskey } from './create-passkey.ts';
+import { hasPasskeys } from './webauthn.ts';
+import { Ready } from '../common/call-result.tsx';
 
 type Wrap = OutputOf<'account.wraps'>[number];
 

@@ -3,12 +3,12 @@ import { Button, Failure, Form, Loading, Notice, Outcome, Page as Frame } from '
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../words/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { newAccountProblems, PassphraseFields } from '../public/passphrase-fields.tsx';
 import type { NewAccount } from '../public/passphrase-fields.tsx';
-import { useWraps } from './account-name.ts';
-import { Confirm } from './confirm.tsx';
-import { Ready } from '../parts/ready.tsx';
+import { useWraps } from './use-credentials.ts';
+import { Confirm } from './reauthenticate.tsx';
+import { Ready } from '../common/call-result.tsx';
 
 /** A new passphrase, after the present one or a passkey. */
 export function Page() {

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { Button, CheckboxesField, CopyCode, Data, Heading, Notice, QrCode } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
-import { t } from '../../words/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import './recovery-sheet.css';
 
 /** The recovery code, to be printed or written down. The words are those of `public`. */

@@ -3,14 +3,14 @@ import { Button, Data, Form, Link, Notice, Outcome, Page as Frame, Progress } fr
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { arrive } from '../public/arrival.ts';
+import { t } from '../../i18n/translate.ts';
+import { arrive } from '../public/after-sign-in.ts';
 import { newAccountProblems, PassphraseFields } from '../public/passphrase-fields.tsx';
 import type { NewAccount } from '../public/passphrase-fields.tsx';
 import { AccessReview } from './access-review.tsx';
 import { RecoverySheet } from './recovery-sheet.tsx';
-import { takeReplacement } from './replacement.ts';
-import type { Begun } from './replacement.ts';
+import { takeReplacement } from './pending-replacement.ts';
+import type { Begun } from './pending-replacement.ts';
 
 /** The page can take the account over and has no lock, so it forgets the codes when it is left alone. */
 const ABANDONED_MS = 15 * 60_000;

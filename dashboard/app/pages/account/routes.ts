@@ -1,4 +1,4 @@
-import type { Route } from '../../router/routes.ts';
+import type { Route } from '../../router/route.ts';
 
 /** Below the pages of every role in the menu. */
 const LAST = 900;
@@ -28,9 +28,14 @@ export const accountRoutes: Route[] = [
     path: '/account/recovery',
     role: 'signed-in',
     title: 'account.recovery.title',
-    page: () => import('./recovery.tsx'),
+    page: () => import('./recovery-code.tsx'),
   },
-  { path: '/account/keys', role: 'signed-in', title: 'account.keys.title', page: () => import('./keys.tsx') },
+  {
+    path: '/account/keys',
+    role: 'signed-in',
+    title: 'account.keys.title',
+    page: () => import('./replace-keys-intro.tsx'),
+  },
   {
     path: '/replace-keys',
     role: 'public',
@@ -53,6 +58,6 @@ export const accountRoutes: Route[] = [
     path: '/account/application',
     role: 'signed-in',
     title: 'account.application.title',
-    page: () => import('./application.tsx'),
+    page: () => import('./application-status.tsx'),
   },
 ];

@@ -2,8 +2,8 @@ import { Button, Failure, Link, Notice, Page as Frame, Table, Tag, Time } from '
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
 
 type Session = OutputOf<'account.sessions'>[number];
 

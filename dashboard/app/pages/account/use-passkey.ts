@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { useAction } from '../../state/use-action.ts';
-import type { CallError } from '../../worker/call-error.ts';
-import { askPasskey } from './passkey.ts';
+import type { CallError } from '../../worker/rpc/call-error.ts';
+import { askPasskey } from './webauthn.ts';
 
 interface PasskeyWay {
   /** Asks the device, and hands what it gave to `use`, which must have sent it on when it returns: it is wiped then. */

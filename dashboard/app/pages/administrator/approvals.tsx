@@ -1,10 +1,10 @@
 import { Empty, Link, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { roleText } from './states.tsx';
-import { Who } from './who.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { roleText } from './status-tag.tsx';
+import { Who } from './actor-name.tsx';
 
 type Applicant = OutputOf<'administrator.queue'>['people'][number];
 

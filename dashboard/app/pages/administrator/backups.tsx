@@ -1,10 +1,10 @@
 import { CopyCode, Data, Empty, Notice, Page as Frame, Panel, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { agoText, numberText } from '../../words/dates.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { sizeText } from '../../words/sizes.ts';
+import { agoText, numberText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { sizeText } from '../../i18n/file-size.ts';
 
 type Backup = OutputOf<'administrator.backups'>['backups'][number];
 

@@ -2,10 +2,10 @@ import { useState } from 'preact/hooks';
 import { Page as Frame } from '../../design/index.ts';
 import { path } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../words/translate.ts';
-import { EmergencyList } from '../parts/emergency-list.tsx';
-import { More, STEP } from '../parts/more.tsx';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { EmergencyList } from '../common/emergency-list.tsx';
+import { More, STEP } from '../common/show-more.tsx';
+import { Ready } from '../common/call-result.tsx';
 
 /** Emergency accesses to vouch for, end and judge: those in which the institution has a part, and for an auditor all. */
 export function Page() {

@@ -1,13 +1,13 @@
 import { useState } from 'preact/hooks';
 import { Agreed, Panel, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { useQuestion } from '../../state/use-question.ts';
-import { t } from '../../words/translate.ts';
-import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
-import { DecisionButton, DecisionQuestion } from '../parts/decision.tsx';
-import type { Proposal } from '../parts/decision.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { whoText } from './who.tsx';
+import { useQuestion } from '../../state/use-confirmation.ts';
+import { t } from '../../i18n/translate.ts';
+import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { DecisionButton, DecisionQuestion } from '../common/decision.tsx';
+import type { Proposal } from '../common/decision.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { whoText } from './actor-name.tsx';
 
 /** Decides a disputed recovery for somebody of another institution. */
 export function EndorseRecovery() {

@@ -1,16 +1,16 @@
 import { Agreed, Button, Page as Frame, Panel, Table } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { dateText } from '../../words/dates.ts';
-import { t } from '../../words/translate.ts';
-import { GuardianshipTag } from '../parts/guardianship.tsx';
-import { Ready } from '../parts/ready.tsx';
+import { dateText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+import { GuardianshipTag } from '../common/guardianship-tag.tsx';
+import { Ready } from '../common/call-result.tsx';
 import { ProposeGuardian } from './propose-guardian.tsx';
-import { useQuestion } from '../../state/use-question.ts';
-import type { Asking } from '../../state/use-question.ts';
-import { Question } from '../parts/question.tsx';
-import { When } from '../parts/when.tsx';
-import { Who, whoText } from './who.tsx';
+import { useQuestion } from '../../state/use-confirmation.ts';
+import type { Asking } from '../../state/use-confirmation.ts';
+import { Question } from '../common/confirm-dialog.tsx';
+import { When } from '../common/block-time.tsx';
+import { Who, whoText } from './actor-name.tsx';
 
 type Line = OutputOf<'administrator.guardianships'>['lines'][number];
 interface Asked {

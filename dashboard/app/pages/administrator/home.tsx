@@ -1,9 +1,9 @@
 import { Data, Link, Notice, Page as Frame, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { Figures } from '../parts/figures.tsx';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Figures } from '../common/stat-tiles.tsx';
+import { Ready } from '../common/call-result.tsx';
 
 const ROLES = ['patient', 'doctor', 'researcher', 'auditor', 'administrator'] as const;
 

@@ -1,12 +1,12 @@
 import { Data, Link, Page as Frame, Panel, Table, Time } from '../../design/index.ts';
-import type { PageProps } from '../../router/routes.ts';
+import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { MovePage } from './move.tsx';
-import { When } from '../parts/when.tsx';
-import { Who } from './who.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { MovePage } from './review-move.tsx';
+import { When } from '../common/block-time.tsx';
+import { Who } from './actor-name.tsx';
 
 type Line = OutputOf<'administrator.moves'>['coming'][number];
 

@@ -1,16 +1,16 @@
-import '../parts/parts.css';
+import '../common/common.css';
 import { useState } from 'preact/hooks';
 import { Data, Empty, Link, Page as Frame, SelectField, Table, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { isNamed } from '../../words/name-match.ts';
-import { t } from '../../words/translate.ts';
-import { More, STEP } from '../parts/more.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { roleText, StateTag } from './states.tsx';
-import { Who, whoText } from './who.tsx';
+import { isNamed } from '../../i18n/name-match.ts';
+import { t } from '../../i18n/translate.ts';
+import { More, STEP } from '../common/show-more.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { roleText, StateTag } from './status-tag.tsx';
+import { Who, whoText } from './actor-name.tsx';
 import { query } from '../../router/location.ts';
-import { dateText } from '../../words/dates.ts';
+import { dateText } from '../../i18n/format.ts';
 
 type Line = OutputOf<'administrator.people'>['people'][number];
 

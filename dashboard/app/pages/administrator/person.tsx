@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import { Agreed, Button, Failure, Link, Notice, Page as Frame, Panel, Summary } from '../../design/index.ts';
-import type { PageProps } from '../../router/routes.ts';
+import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { CareTable } from './care-table.tsx';
-import { History } from './history.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { CareTable } from './assignments-table.tsx';
+import { History } from './decision-history.tsx';
 import { nameIn, profileRows } from './profile-rows.tsx';
-import { StandingDialog } from './standing-dialog.tsx';
+import { StandingDialog } from './suspension-dialog.tsx';
 import { RecoveryLink } from './recovery-link.tsx';
 
 type Detail = OutputOf<'administrator.person'>;

@@ -2,11 +2,11 @@ import { CopyCode, Data, Time } from '../../design/index.ts';
 import type { SummaryRow } from '../../design/index.ts';
 import type { CallState } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { dateText } from '../../words/dates.ts';
-import { manner } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { roleText, StateTag } from './states.tsx';
-import { whoText } from './who.tsx';
+import { dateText } from '../../i18n/format.ts';
+import { manner } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { roleText, StateTag } from './status-tag.tsx';
+import { whoText } from './actor-name.tsx';
 
 type Detail = OutputOf<'administrator.queue'>['people'][number];
 

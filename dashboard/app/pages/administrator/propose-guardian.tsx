@@ -12,9 +12,9 @@ import {
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { numberIn, SCANNED_LENGTH_MAX } from '../parts/account-number.ts';
-import { whoText } from './who.tsx';
+import { t } from '../../i18n/translate.ts';
+import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { whoText } from './actor-name.tsx';
 
 type Patients = OutputOf<'administrator.guardianships'>['patients'];
 

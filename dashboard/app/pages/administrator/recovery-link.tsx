@@ -1,7 +1,7 @@
-import '../public/doors.css';
+import '../common/link-cards.css';
 import { useState } from 'preact/hooks';
 import { CopyCode, QrCode } from '../../design/index.ts';
-import { t } from '../../words/translate.ts';
+import { t } from '../../i18n/translate.ts';
 
 /**
  * Takes the number of an account to the device of somebody who lost it with everything else. After the `#` it is in no log of

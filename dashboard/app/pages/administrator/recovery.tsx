@@ -13,11 +13,11 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
 import { EndorseRecovery } from './endorse-recovery.tsx';
-import { Recoveries } from './recoveries.tsx';
-import { Who } from './who.tsx';
+import { Recoveries } from './open-recoveries.tsx';
+import { Who } from './actor-name.tsx';
 import type { OutputOf } from '../../worker/calls.ts';
 
 const FILE_BYTES_MAX = 64 * 1024;

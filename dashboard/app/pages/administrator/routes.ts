@@ -1,5 +1,5 @@
-import { pagesOf } from '../../router/routes.ts';
-import type { Route } from '../../router/routes.ts';
+import { pagesOf } from '../../router/route.ts';
+import type { Route } from '../../router/route.ts';
 
 const page = pagesOf('administrator');
 const moves = () => import('./moves.tsx');
@@ -7,7 +7,7 @@ const moves = () => import('./moves.tsx');
 export const administratorRoutes: Route[] = [
   page('', 'administrator.home.title', () => import('./home.tsx'), 10, 'administrator.home.menu'),
   page('/approvals', 'administrator.approvals.title', () => import('./approvals.tsx'), 20),
-  page('/approvals/:id', 'administrator.decide.title', () => import('./decide.tsx')),
+  page('/approvals/:id', 'administrator.decide.title', () => import('./review-application.tsx')),
   page('/moves', 'administrator.moves.menu', moves, 25),
   page('/moves/:id', 'administrator.moves.menu', moves),
   page('/guardians', 'administrator.guardians.menu', () => import('./guardians.tsx'), 35),
@@ -19,8 +19,8 @@ export const administratorRoutes: Route[] = [
     'administrator.people.menu',
   ),
   page('/people/:id', 'administrator.person.title', () => import('./person.tsx')),
-  page('/people/:id/slip', 'administrator.slip.title', () => import('./slip.tsx')),
-  page('/people/:id/assign', 'administrator.assign.title', () => import('./assign.tsx')),
+  page('/people/:id/slip', 'administrator.slip.title', () => import('./welcome-sheet.tsx')),
+  page('/people/:id/assign', 'administrator.assign.title', () => import('./assign-doctor.tsx')),
   page(
     '/recovery',
     'administrator.recovery.title',
@@ -36,5 +36,5 @@ export const administratorRoutes: Route[] = [
     'administrator.emergencies.menu',
   ),
   page('/backups', 'administrator.backups.title', () => import('./backups.tsx'), 70),
-  page('/node', 'administrator.node.title', () => import('./node.tsx'), 60, 'administrator.node.menu'),
+  page('/node', 'administrator.node.title', () => import('./node-status.tsx'), 60, 'administrator.node.menu'),
 ];

@@ -2,10 +2,10 @@ import { Data, Empty, Link, Notice, Page as Frame, ProofLine, Table, Tag, Time }
 import type { Column } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { shortId } from '../parts/person-name.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { Who, whoText } from '../administrator/who.tsx';
+import { t } from '../../i18n/translate.ts';
+import { shortId } from '../common/person-name.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { Who, whoText } from '../administrator/actor-name.tsx';
 
 type Activity = OutputOf<'auditor.activity'>['people'][number];
 

@@ -3,15 +3,15 @@ import { Button, Empty, Page as Frame, ProofLine, Table, Time } from '../../desi
 import type { Column } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { kindText } from '../parts/kinds.ts';
-import { More, STEP } from '../parts/more.tsx';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { kindText } from '../common/transaction-kind-text.ts';
+import { More, STEP } from '../common/show-more.tsx';
+import { Ready } from '../common/call-result.tsx';
 import { filterOf, formOf, handOver } from './filter.ts';
 import type { FilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
-import { HowMany } from './how-many.tsx';
-import { Who } from '../administrator/who.tsx';
+import { HowMany } from './event-count.tsx';
+import { Who } from '../administrator/actor-name.tsx';
 import { navigate, query } from '../../router/location.ts';
 
 type EventPage = OutputOf<'auditor.events'>;

@@ -3,11 +3,11 @@ import { DownloadButton, Failure, Page as Frame, Panel, Progress, TextField } fr
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
 import { filterOf, takeOver } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
-import { HowMany } from './how-many.tsx';
+import { HowMany } from './event-count.tsx';
 
 type Made = OutputOf<'auditor.export'>;
 type Wanted = InputOf<'auditor.export'>;

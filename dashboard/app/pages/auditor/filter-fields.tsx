@@ -1,10 +1,10 @@
-import '../parts/parts.css';
+import '../common/common.css';
 import { CheckboxesField, DateField, RadiosField, SelectField, TextField } from '../../design/index.ts';
 import { status } from '../../state/network.ts';
-import { t } from '../../words/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { GROUPS } from './filter.ts';
 import type { FilterForm } from './filter.ts';
-import { PatientSearch } from '../parts/patient-search.tsx';
+import { PatientSearch } from '../common/patient-search.tsx';
 
 /** Which events: by kind, by whom they concern, by institution and day. Nothing chosen means everything. */
 export function FilterFields(props: { form: FilterForm; onChange: (form: FilterForm) => void }) {

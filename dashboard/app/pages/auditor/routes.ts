@@ -1,12 +1,12 @@
-import { pagesOf } from '../../router/routes.ts';
-import type { Route } from '../../router/routes.ts';
+import { pagesOf } from '../../router/route.ts';
+import type { Route } from '../../router/route.ts';
 
 const page = pagesOf('auditor');
 
 export const auditorRoutes: Route[] = [
   page('', 'auditor.events.title', () => import('./events.tsx'), 10, 'auditor.events.menu'),
   page('/activity', 'auditor.activity.title', () => import('./activity.tsx'), 15, 'auditor.activity.menu'),
-  page('/chain', 'auditor.chain.title', () => import('./chain.tsx'), 20),
+  page('/chain', 'auditor.chain.title', () => import('./verify-chain.tsx'), 20),
   page(
     '/emergencies',
     'auditor.emergencies.title',
@@ -14,6 +14,12 @@ export const auditorRoutes: Route[] = [
     30,
     'auditor.emergencies.menu',
   ),
-  page('/refusals', 'auditor.refusals.title', () => import('./refusals.tsx'), 40, 'auditor.refusals.menu'),
+  page(
+    '/refusals',
+    'auditor.refusals.title',
+    () => import('./proxy-refusals.tsx'),
+    40,
+    'auditor.refusals.menu',
+  ),
   page('/export', 'auditor.export.title', () => import('./export.tsx'), 50),
 ];

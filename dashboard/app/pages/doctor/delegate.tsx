@@ -14,15 +14,15 @@ import { navigate, query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientLine } from '../../worker/doctor/patients.ts';
-import type { Recipient } from '../../worker/record/recipients.ts';
-import { t } from '../../words/translate.ts';
-import { Asked } from '../parts/asked.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { defaultShare, sharedWith } from '../parts/share-range.ts';
-import type { ShareValues } from '../parts/share-range.ts';
-import { recipientText, shareInputOf, shareSteps } from '../parts/share-steps.tsx';
-import { patientText } from '../parts/names.ts';
-import { Outcome } from '../parts/outcome.tsx';
+import type { Recipient } from '../../worker/sharing/recipients.ts';
+import { t } from '../../i18n/translate.ts';
+import { Asked } from '../sharing/request-message.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { defaultShare, sharedWith } from '../sharing/share-values.ts';
+import type { ShareValues } from '../sharing/share-values.ts';
+import { recipientText, shareInputOf, shareSteps } from '../sharing/share-steps.tsx';
+import { patientText } from '../common/name-text.ts';
+import { Outcome } from '../common/action-status.tsx';
 
 interface Values extends ShareValues {
   patient: string;

@@ -2,14 +2,14 @@ import '../record/record.css';
 import { Agreed, Button, Data, Empty, Link, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { Delegation } from '../../worker/doctor/delegations.ts';
-import { categoryNames, purposeName } from '../../words/clinical/names.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { personText } from '../parts/names.ts';
-import { useQuestion } from '../../state/use-question.ts';
-import { runningAndPast, TakeBack } from '../parts/take-back.tsx';
-import { Answers, useUnread } from '../contact/advice.tsx';
-import type { Unread } from '../contact/advice.tsx';
+import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { personText } from '../common/name-text.ts';
+import { useQuestion } from '../../state/use-confirmation.ts';
+import { runningAndPast, TakeBack } from '../sharing/revoke-dialog.tsx';
+import { Answers, useUnread } from '../messaging/consult.tsx';
+import type { Unread } from '../messaging/consult.tsx';
 
 /** What this doctor shares of her patients, and the way to end it. */
 export function Page() {

@@ -14,16 +14,16 @@ import {
 import type { Problem } from '../../design/index.ts';
 import { query } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
-import type { PersonView } from '../../worker/record/person.ts';
-import { purposeName } from '../../words/clinical/names.ts';
-import { said } from '../../words/reading/said.ts';
-import { listText } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { useWraps } from '../account/account-name.ts';
-import { Confirm } from '../account/confirm.tsx';
-import { PatientChoice } from './patient-choice.tsx';
-import { personText } from '../parts/names.ts';
-import { Outcome } from '../parts/outcome.tsx';
+import type { PersonView } from '../../worker/record/patient-identity.ts';
+import { purposeName } from '../../i18n/clinical-names.ts';
+import { said } from '../../i18n/format-phrase.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { useWraps } from '../account/use-credentials.ts';
+import { Confirm } from '../account/reauthenticate.tsx';
+import { PatientChoice } from './patient-picker.tsx';
+import { personText } from '../common/name-text.ts';
+import { Outcome } from '../common/action-status.tsx';
 
 const REASONS = ['ETREAT', 'BTG', 'DISASTER'] as const;
 const HOURS = ['4', '12', '24', '72'] as const;

@@ -1,6 +1,6 @@
 import '../record/document.css';
 import '../record/record.css';
-import '../public/doors.css';
+import '../common/link-cards.css';
 import { useEffect, useState } from 'preact/hooks';
 import {
   Button,
@@ -20,18 +20,18 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { EmergencyOpened } from '../../worker/doctor/emergency.ts';
 import type { EmergencyLine } from '../../worker/emergencies.ts';
-import { purposeName } from '../../words/clinical/names.ts';
-import { said } from '../../words/reading/said.ts';
-import { t } from '../../words/translate.ts';
-import { More, STEP } from '../parts/more.tsx';
-import { SummarySheet } from '../parts/summary-sheet.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { ReasonText } from '../parts/reason-text.tsx';
+import { purposeName } from '../../i18n/clinical-names.ts';
+import { said } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+import { More, STEP } from '../common/show-more.tsx';
+import { SummarySheet } from '../record/patient-summary.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { ReasonText } from '../common/emergency-reason.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
-import { personText } from '../parts/names.ts';
-import { Marks, ReadLine } from '../parts/read-line.tsx';
+import { personText } from '../common/name-text.ts';
+import { Marks, ReadLine } from '../record/resource-row.tsx';
 import { PrintButton, Receipts } from '../record/receipts.tsx';
-import { Outcome } from '../parts/outcome.tsx';
+import { Outcome } from '../common/action-status.tsx';
 
 /** Asking for access without the patient's consent: a reason, a second person, an end, a review. What runs stands first. */
 export function Page() {

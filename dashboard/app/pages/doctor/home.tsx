@@ -1,4 +1,4 @@
-import '../public/doors.css';
+import '../common/link-cards.css';
 import {
   Data,
   Empty,
@@ -12,13 +12,13 @@ import {
   Time,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { ALERTS_PATH, isCounted, waiting } from '../../state/waiting.ts';
+import { ALERTS_PATH, isCounted, waiting } from '../../state/tasks.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
 import type { WorkLine } from '../../worker/doctor/work-list.ts';
-import { categoryNames } from '../../words/clinical/names.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { patientText } from '../parts/names.ts';
+import { categoryNames } from '../../i18n/clinical-names.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { patientText } from '../common/name-text.ts';
 
 /** What needs the doctor today. */
 export function Page() {

@@ -4,12 +4,12 @@ import type { Problem } from '../../design/index.ts';
 import { query } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AskedPerson } from '../../worker/doctor/requests.ts';
-import { manner } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { KeptForm } from '../parts/kept-form.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { personText } from '../parts/names.ts';
-import { PatientChoice } from './patient-choice.tsx';
+import { manner } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { KeptForm } from '../common/draft-form.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { personText } from '../common/name-text.ts';
+import { PatientChoice } from './patient-picker.tsx';
 
 /** Asks a patient, or a doctor in charge of her, to share something. */
 export function Page() {

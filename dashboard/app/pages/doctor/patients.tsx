@@ -13,12 +13,12 @@ import {
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientLine } from '../../worker/doctor/patients.ts';
-import { said } from '../../words/reading/said.ts';
-import { isNamed } from '../../words/name-match.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { patientText } from '../parts/names.ts';
-import { Question } from '../parts/question.tsx';
+import { said } from '../../i18n/format-phrase.ts';
+import { isNamed } from '../../i18n/name-match.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { patientText } from '../common/name-text.ts';
+import { Question } from '../common/confirm-dialog.tsx';
 
 /** Everybody this doctor is or was in charge of. */
 export function Page() {

@@ -3,14 +3,14 @@ import { useState } from 'preact/hooks';
 import { Agreed, Button, Data, Link, Page as Frame, Panel, Summary, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorRequest } from '../../worker/doctor/requests.ts';
-import { t } from '../../words/translate.ts';
-import { More, STEP } from '../parts/more.tsx';
-import { studyRow } from '../parts/study-row.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { statusText } from '../parts/request-status.ts';
-import { personText } from '../parts/names.ts';
-import { useQuestion } from '../../state/use-question.ts';
-import { Question } from '../parts/question.tsx';
+import { t } from '../../i18n/translate.ts';
+import { More, STEP } from '../common/show-more.tsx';
+import { studyRow } from '../sharing/study-row.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { statusText } from '../sharing/request-status.ts';
+import { personText } from '../common/name-text.ts';
+import { useQuestion } from '../../state/use-confirmation.ts';
+import { Question } from '../common/confirm-dialog.tsx';
 
 /** What others ask of this doctor, and what she asked of others. */
 export function Page() {

@@ -1,5 +1,5 @@
-import { pagesOf } from '../../router/routes.ts';
-import type { Route } from '../../router/routes.ts';
+import { pagesOf } from '../../router/route.ts';
+import type { Route } from '../../router/route.ts';
 import { entryForm, messages, nodeView, record, series } from '../record/routes.ts';
 
 const page = pagesOf('doctor');
@@ -7,9 +7,9 @@ const page = pagesOf('doctor');
 export const doctorRoutes: Route[] = [
   page('', 'doctor.home.title', () => import('./home.tsx'), 1),
   page('/patients', 'doctor.patients.title', () => import('./patients.tsx'), 2),
-  page('/patients/:patient', 'doctor.patient.title', () => import('./patient.tsx')),
+  page('/patients/:patient', 'doctor.patient.title', () => import('./patient-record.tsx')),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
-  page('/patients/:patient/note', 'doctor.note.title', () => import('./note.tsx')),
+  page('/patients/:patient/note', 'doctor.note.title', () => import('./add-note.tsx')),
   page('/patients/:patient/records/:id', 'doctor.record.title', record),
   entryForm('/patients/:patient', 'doctor'),
   page('/patients/:patient/records/:id/node', 'doctor.node.title', nodeView),
@@ -20,8 +20,8 @@ export const doctorRoutes: Route[] = [
   page('/requests/new', 'doctor.request.title', () => import('./new-request.tsx')),
   page('/delegations', 'doctor.delegations.title', () => import('./delegations.tsx'), 4),
   page('/delegations/new', 'doctor.delegate.title', () => import('./delegate.tsx')),
-  page('/shared', 'doctor.shared.title', () => import('./shared.tsx'), 5),
-  page('/shared/:grant', 'doctor.granted.title', () => import('./granted.tsx')),
+  page('/shared', 'doctor.shared.title', () => import('./shared-with-me.tsx'), 5),
+  page('/shared/:grant', 'doctor.granted.title', () => import('./shared-record.tsx')),
   page('/shared/:grant/records/:id', 'doctor.record.title', record),
   page('/shared/:grant/series/:code', 'doctor.series.title', series),
   page('/emergency', 'doctor.emergency.title', () => import('./emergency.tsx'), 6),

@@ -1,8 +1,8 @@
 import { Page as Frame } from '../../design/index.ts';
-import type { PageProps } from '../../router/routes.ts';
-import { t } from '../../words/translate.ts';
+import type { PageProps } from '../../router/route.ts';
+import { t } from '../../i18n/translate.ts';
 import { BackLink } from '../record/back-link.tsx';
-import { placeOf } from '../record/place.ts';
+import { placeOf } from '../record/chart-location.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
 import { RecordList } from '../record/record-list.tsx';
 

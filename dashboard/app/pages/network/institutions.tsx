@@ -1,7 +1,7 @@
-import type { NodeStatus } from '#node/client';
+import type { NodeStatus } from '#client/sdk';
 import { Data, Tag } from '../../design/index.ts';
-import { t } from '../../words/translate.ts';
-import { standingOf } from './condition.ts';
+import { t } from '../../i18n/translate.ts';
+import { standingOf } from './health.ts';
 
 export function Institutions({ status }: { status: NodeStatus | undefined }) {
   const validators = status?.validators ?? [];

@@ -1,13 +1,13 @@
 import './network.css';
 import { useEffect, useState } from 'preact/hooks';
-import type { NodeStatus } from '#node/client';
+import type { NodeStatus } from '#client/sdk';
 import { Data } from '../../design/index.ts';
 import { blocks, connection, status } from '../../state/network.ts';
-import { agoText, timeText } from '../../words/dates.ts';
-import { t } from '../../words/translate.ts';
-import { Blocks } from './blocks.tsx';
-import { conditionOf, phaseText, silenceAfter } from './condition.ts';
-import type { Condition } from './condition.ts';
+import { agoText, timeText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+import { Blocks } from './blocks-table.tsx';
+import { conditionOf, phaseText, silenceAfter } from './health.ts';
+import type { Condition } from './health.ts';
 import { Institutions } from './institutions.tsx';
 
 /** The network as this node sees it, live. */

@@ -1,4 +1,4 @@
-import type { Route } from '../../router/routes.ts';
+import type { Route } from '../../router/route.ts';
 
 export const networkRoutes: Route[] = [
   { path: '/network', role: 'public', title: 'network.title', page: () => import('./network.tsx') },

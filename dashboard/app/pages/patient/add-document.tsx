@@ -2,9 +2,9 @@ import { useRef, useState } from 'preact/hooks';
 import { Button, DateField, ErrorSummary, FileField, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { startUpload } from '../../state/uploads.ts';
-import { listText } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { localNow } from '../parts/typed-values.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { localNow } from '../common/parse-input.ts';
 import { UploadList } from './upload-list.tsx';
 
 /** What FHIR can name. */

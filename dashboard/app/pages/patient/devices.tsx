@@ -2,14 +2,14 @@ import '../record/record.css';
 import { Agreed, Button, Data, Empty, Page as Frame, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DeviceLine } from '../../worker/patient/devices.ts';
-import { categoryNames } from '../../words/clinical/names.ts';
-import { dateText } from '../../words/dates.ts';
-import { t } from '../../words/translate.ts';
+import { categoryNames } from '../../i18n/clinical-names.ts';
+import { dateText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
 import { EnrolDevice } from './enrol-device.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { monthsText } from '../parts/share-period.ts';
-import { useQuestion } from '../../state/use-question.ts';
-import { Question } from '../parts/question.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { monthsText } from '../sharing/share-period.ts';
+import { useQuestion } from '../../state/use-confirmation.ts';
+import { Question } from '../common/confirm-dialog.tsx';
 
 export function Page() {
   const state = useCall('patient.devices', undefined);

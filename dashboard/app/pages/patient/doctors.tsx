@@ -1,15 +1,15 @@
 import '../record/record.css';
 import { Button, Data, Empty, Agreed, Page as Frame, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { DoctorLine } from '../../worker/patient/care.ts';
-import { dateText } from '../../words/dates.ts';
-import { listText, manner } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { useQuestion } from '../../state/use-question.ts';
-import type { Asking } from '../../state/use-question.ts';
-import { Question } from '../parts/question.tsx';
-import { personText } from '../parts/names.ts';
+import type { DoctorLine } from '../../worker/patient/doctors-and-emergency.ts';
+import { dateText } from '../../i18n/format.ts';
+import { listText, manner } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { useQuestion } from '../../state/use-confirmation.ts';
+import type { Asking } from '../../state/use-confirmation.ts';
+import { Question } from '../common/confirm-dialog.tsx';
+import { personText } from '../common/name-text.ts';
 
 interface Asked {
   act: 'accept' | 'end';

@@ -13,15 +13,15 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { EmergencyView } from '../../worker/patient/care.ts';
-import { dateText } from '../../words/dates.ts';
-import { purposeName } from '../../words/clinical/names.ts';
-import { t } from '../../words/translate.ts';
-import { SummarySheet } from '../parts/summary-sheet.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { ReasonText } from '../parts/reason-text.tsx';
-import { personText } from '../parts/names.ts';
-import { Outcome } from '../parts/outcome.tsx';
+import type { EmergencyView } from '../../worker/patient/doctors-and-emergency.ts';
+import { dateText } from '../../i18n/format.ts';
+import { purposeName } from '../../i18n/clinical-names.ts';
+import { t } from '../../i18n/translate.ts';
+import { SummarySheet } from '../record/patient-summary.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { ReasonText } from '../common/emergency-reason.tsx';
+import { personText } from '../common/name-text.ts';
+import { Outcome } from '../common/action-status.tsx';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 const VERDICTS = ['justified', 'not-justified'] as const;

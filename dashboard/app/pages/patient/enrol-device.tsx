@@ -12,10 +12,10 @@ import {
 } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
-import { minuteText } from '../../words/dates.ts';
-import { categoryName } from '../../words/clinical/names.ts';
-import { t } from '../../words/translate.ts';
-import { Outcome } from '../parts/outcome.tsx';
+import { minuteText } from '../../i18n/format.ts';
+import { categoryName } from '../../i18n/clinical-names.ts';
+import { t } from '../../i18n/translate.ts';
+import { Outcome } from '../common/action-status.tsx';
 
 const WRITABLE = ['vital-signs', 'laboratory', 'device', 'other'];
 const AHEAD = ['1', '3', '6', '12'] as const;

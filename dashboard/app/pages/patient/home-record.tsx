@@ -1,7 +1,7 @@
 import { GapNotice, PatientBanner } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { Appointments } from '../parts/appointments.tsx';
-import { Ready } from '../parts/ready.tsx';
+import { Appointments } from '../entry/upcoming-appointments.tsx';
+import { Ready } from '../common/call-result.tsx';
 
 /** What the record says on the home page: whose it is, and what lies ahead. */
 export function HomeRecord() {

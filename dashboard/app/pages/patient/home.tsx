@@ -1,11 +1,11 @@
 import '../record/record.css';
 import { Link, Notice, Page as Frame, Panel, ProofLine, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { isCounted, waiting } from '../../state/waiting.ts';
+import { isCounted, waiting } from '../../state/tasks.ts';
 import type { HomeView } from '../../worker/patient/home.ts';
-import { t } from '../../words/translate.ts';
-import { actText } from './acts.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { actText } from './audit-text.ts';
+import { Ready } from '../common/call-result.tsx';
 import { HomeRecord } from './home-record.tsx';
 
 export function Page() {

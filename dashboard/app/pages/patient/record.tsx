@@ -1,8 +1,8 @@
 import { Link, Page as Frame } from '../../design/index.ts';
-import type { PageProps } from '../../router/routes.ts';
-import { t } from '../../words/translate.ts';
-import { RecordChart } from '../record/chart.tsx';
-import { placeOf } from '../record/place.ts';
+import type { PageProps } from '../../router/route.ts';
+import { t } from '../../i18n/translate.ts';
+import { RecordChart } from '../record/patient-chart.tsx';
+import { placeOf } from '../record/chart-location.ts';
 
 /** One's own record, or that of somebody for whom the reader acts: as their doctors see it. */
 export function Page({ parameters }: PageProps) {

@@ -2,16 +2,16 @@ import '../record/record.css';
 import { useState } from 'preact/hooks';
 import { Data, Link, Agreed, Page as Frame, Panel, Summary, TextArea, Time } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
-import type { PageProps } from '../../router/routes.ts';
+import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { listText, manner } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { KeptForm } from '../parts/kept-form.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { statusText } from '../parts/request-status.ts';
-import { studyRow } from '../parts/study-row.tsx';
-import { personText } from '../parts/names.ts';
+import { listText, manner } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { KeptForm } from '../common/draft-form.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { statusText } from '../sharing/request-status.ts';
+import { studyRow } from '../sharing/study-row.tsx';
+import { personText } from '../common/name-text.ts';
 
 type RequestView = OutputOf<'patient.request'>;
 

@@ -3,12 +3,12 @@ import { useState } from 'preact/hooks';
 import { Empty, Page as Frame, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { RequestLine } from '../../worker/patient/sharing.ts';
-import { dateText } from '../../words/dates.ts';
-import { t } from '../../words/translate.ts';
-import { More, STEP } from '../parts/more.tsx';
-import { Ready } from '../parts/ready.tsx';
-import { statusText } from '../parts/request-status.ts';
-import { personText } from '../parts/names.ts';
+import { dateText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+import { More, STEP } from '../common/show-more.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { statusText } from '../sharing/request-status.ts';
+import { personText } from '../common/name-text.ts';
 
 export function Page() {
   const [limit, setLimit] = useState(STEP);

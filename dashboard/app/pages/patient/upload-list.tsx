@@ -19,9 +19,9 @@ import {
   uploads,
 } from '../../state/uploads.ts';
 import type { Upload } from '../../state/uploads.ts';
-import type { Step } from '../../worker/messages.ts';
-import { sizeText } from '../../words/sizes.ts';
-import { t } from '../../words/translate.ts';
+import type { Step } from '../../worker/rpc/protocol.ts';
+import { sizeText } from '../../i18n/file-size.ts';
+import { t } from '../../i18n/translate.ts';
 
 /** Every document that is on its way, was begun in an earlier visit or has arrived, each with its own progress. */
 export function UploadList() {

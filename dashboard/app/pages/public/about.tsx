@@ -1,8 +1,8 @@
 import { CopyCode, Data, Heading, Link, Page as Frame, Summary } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { listText } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
 
 const PROMISES = ['keys', 'stores', 'reads', 'code', 'habit'] as const;
 

@@ -1,7 +1,7 @@
 import { TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { status } from '../../state/network.ts';
-import { t } from '../../words/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { passphraseProblem } from './passphrase-quality.ts';
 
 /** A new passphrase and the account name that it goes with. */
@@ -76,7 +76,7 @@ async function knownProblem(
   context: readonly string[],
 ): Promise<'common' | 'unchecked' | undefined> {
   try {
-    const { isKnownPassphrase } = await import('./known-passphrases.ts');
+    const { isKnownPassphrase } = await import('./passphrase-blocklist.ts');
     return isKnownPassphrase(passphrase, context) ? 'common' : undefined;
   } catch {
     return 'unchecked';

@@ -1,4 +1,4 @@
-import { isCommonPassphrase } from './common-passphrase.ts';
+import { isCommonPassphrase } from './passphrase-patterns.ts';
 
 export const PASSPHRASE_LENGTH_MIN = 12;
 

@@ -1,6 +1,6 @@
 import { Page as Frame } from '../../design/index.ts';
-import { t } from '../../words/translate.ts';
-import { Doors } from './doors.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Doors } from '../common/link-cards.tsx';
 
 /** The two ways back: the code on paper, or the institution. */
 export function Page() {

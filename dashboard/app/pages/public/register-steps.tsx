@@ -1,9 +1,9 @@
-import { emptyProfile } from '#node/client';
-import type { Profile } from '#node/client';
+import { emptyProfile } from '#client/sdk';
+import type { Profile } from '#client/sdk';
 import { Data, DateField, problemIf, RadiosField, TextArea, TextField } from '../../design/index.ts';
 import type { Step } from '../../design/index.ts';
-import { dateText } from '../../words/dates.ts';
-import { t } from '../../words/translate.ts';
+import { dateText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
 import { newAccountProblems, PassphraseFields } from './passphrase-fields.tsx';
 import type { NewAccount } from './passphrase-fields.tsx';
 import type { Kind } from './register.tsx';

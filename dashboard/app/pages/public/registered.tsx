@@ -1,7 +1,7 @@
 import { Outcome, Page as Frame } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { RecoverySheet } from '../account/recovery-sheet.tsx';
 
 /** Who has applied keeps the recovery code, before anything else. */

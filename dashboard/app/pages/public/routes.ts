@@ -1,4 +1,4 @@
-import type { Route } from '../../router/routes.ts';
+import type { Route } from '../../router/route.ts';
 
 export const publicRoutes: Route[] = [
   {
@@ -23,21 +23,21 @@ export const publicRoutes: Route[] = [
     path: '/application',
     role: 'public',
     title: 'public.application.title',
-    page: () => import('./application.tsx'),
+    page: () => import('./application-status.tsx'),
   },
   { path: '/recover', role: 'public', title: 'public.recover.title', page: () => import('./recover.tsx') },
   {
     path: '/recover/code',
     role: 'public',
     title: 'public.recover.code',
-    page: () => import('./recover-code.tsx'),
+    page: () => import('./recover-with-code.tsx'),
   },
   {
     path: '/recover/clinic',
     role: 'public',
     title: 'public.recover.clinic',
-    page: () => import('./recover-clinic.tsx'),
+    page: () => import('./recover-via-institution.tsx'),
   },
-  { path: '/verify', role: 'public', title: 'public.verify.title', page: () => import('./verify.tsx') },
+  { path: '/verify', role: 'public', title: 'public.verify.title', page: () => import('./verify-proof.tsx') },
   { path: '/about', role: 'public', title: 'public.about.title', page: () => import('./about.tsx') },
 ];

@@ -1,8 +1,8 @@
 import { Link, Notice, Page as Frame, Panel } from '../../design/index.ts';
 import { homeOf, session } from '../../state/session.ts';
-import { t } from '../../words/translate.ts';
-import { arrive } from './arrival.ts';
-import { Doors } from './doors.tsx';
+import { t } from '../../i18n/translate.ts';
+import { arrive } from './after-sign-in.ts';
+import { Doors } from '../common/link-cards.tsx';
 import { UnlockForm } from './unlock-form.tsx';
 
 const DOORS = [

@@ -2,10 +2,10 @@ import { useEffect, useState } from 'preact/hooks';
 import { Button, ErrorSummary, Failure, Loading, Notice, problemIf, TextField } from '../../design/index.ts';
 import type { Problem } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
-import { startWorker } from '../../worker/call.ts';
+import { startWorker } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { hasPasskeys } from '../account/passkey.ts';
+import { t } from '../../i18n/translate.ts';
+import { hasPasskeys } from '../account/webauthn.ts';
 import { usePasskey } from '../account/use-passkey.ts';
 
 export type Entry = OutputOf<'account.unlock'>;

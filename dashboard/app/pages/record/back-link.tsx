@@ -1,6 +1,6 @@
 import { Link } from '../../design/index.ts';
-import { t } from '../../words/translate.ts';
-import type { Place } from './place.ts';
+import { t } from '../../i18n/translate.ts';
+import type { Place } from './chart-location.ts';
 import { ShareReceipts } from './receipts.tsx';
 
 /** To the record of which this is a part; one's own is in the menu. Under a share, what proves the opening stands before it. */

@@ -1,10 +1,10 @@
 import { Button, CommitLine, Data, DownloadButton, Notice, Time } from '../../design/index.ts';
 import { session } from '../../state/session.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { Openings, SharedGrant } from '../../worker/doctor/shared.ts';
-import { listText } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { personText } from '../parts/names.ts';
+import type { Openings, SharedGrant } from '../../worker/doctor/shared-with-me.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { personText } from '../common/name-text.ts';
 
 /** Who gave a share: a doctor, or the patient, whose name stands in it. */
 export const issuerText = ({ issuer, issuerName, patient, person }: SharedGrant): string =>

@@ -1,7 +1,7 @@
 import { PatientBanner } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { placeOf } from './place.ts';
-import { RecordReady } from './record-ready.tsx';
+import { placeOf } from './chart-location.ts';
+import { RecordReady } from './access-guard.tsx';
 
 /** Above what a doctor searches or writes: nobody advises somebody without her name and allergies before the eyes. */
 export function RecordBanner({ patient }: { patient: string }) {

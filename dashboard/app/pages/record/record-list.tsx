@@ -1,17 +1,17 @@
 import './list.css';
 import { useState } from 'preact/hooks';
 import { Button, Data, Empty, ProofLine, TextField } from '../../design/index.ts';
-import { withYear } from '#node/records';
+import { withYear } from '#client/clinical';
 import { query } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { Chart } from '../../worker/record/lines.ts';
-import { listText } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { CategoryField } from '../parts/category-field.tsx';
-import { Newest, useLongReading } from '../parts/newest.tsx';
-import { Lines, LISTED } from './lines.tsx';
-import type { Place } from './place.ts';
-import { RecordReady } from './record-ready.tsx';
+import type { Chart } from '../../worker/record/record-list.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { CategoryField } from './category-field.tsx';
+import { Newest, useLongReading } from './newest-records.tsx';
+import { Lines, LISTED } from './record-rows.tsx';
+import type { Place } from './chart-location.ts';
+import { RecordReady } from './access-guard.tsx';
 
 /** A record by kind and by words, newest first. `categories`: all that the reader may open; `isSearch`: nothing without words. */
 export function RecordList(props: {

@@ -1,9 +1,9 @@
 import { Button, Panel, Progress, saveFile, Summary } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
-import type { FileView } from '../../worker/record/file.ts';
-import { sizeText } from '../../words/sizes.ts';
-import { t } from '../../words/translate.ts';
-import { Outcome } from '../parts/outcome.tsx';
+import type { FileView } from '../../worker/record/stored-file.ts';
+import { sizeText } from '../../i18n/file-size.ts';
+import { t } from '../../i18n/translate.ts';
+import { Outcome } from '../common/action-status.tsx';
 
 type Picker = (init: { suggestedName: string }) => Promise<FileSystemFileHandle>;
 

@@ -1,11 +1,11 @@
 import { Data, Table } from '../../design/index.ts';
 import type { Column } from '../../design/index.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { signName } from '../../words/clinical/names.ts';
-import { numberText } from '../../words/dates.ts';
-import { manner } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { shortId } from '../parts/person-name.tsx';
+import { signName } from '../../i18n/clinical-names.ts';
+import { numberText } from '../../i18n/format.ts';
+import { manner } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { shortId } from '../common/person-name.tsx';
 
 type Row = OutputOf<'researcher.export'>['rows'][number];
 

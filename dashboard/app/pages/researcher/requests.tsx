@@ -1,8 +1,8 @@
 import { Data, Empty, Link, Page as Frame, Table, Tag, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../words/translate.ts';
-import { PersonName } from '../parts/person-name.tsx';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { PersonName } from '../common/person-name.tsx';
+import { Ready } from '../common/call-result.tsx';
 import { participantText } from './participant.ts';
 
 const TONES = { open: 'wait', granted: 'good', refused: 'halt' } as const;

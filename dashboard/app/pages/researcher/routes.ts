@@ -1,12 +1,12 @@
-import { pagesOf } from '../../router/routes.ts';
-import type { Route } from '../../router/routes.ts';
+import { pagesOf } from '../../router/route.ts';
+import type { Route } from '../../router/route.ts';
 
 const page = pagesOf('researcher');
 
 export const researcherRoutes: Route[] = [
   page('', 'researcher.studies.title', () => import('./studies.tsx'), 10),
   page('/studies/:protocol', 'researcher.study.title', () => import('./study.tsx')),
-  page('/ask', 'researcher.ask.title', () => import('./ask.tsx'), 20),
+  page('/ask', 'researcher.ask.title', () => import('./new-request.tsx'), 20),
   page('/requests', 'researcher.requests.title', () => import('./requests.tsx'), 30),
-  page('/accesses', 'researcher.accesses.title', () => import('./accesses.tsx'), 40),
+  page('/accesses', 'researcher.accesses.title', () => import('./audit-log.tsx'), 40),
 ];

@@ -1,8 +1,8 @@
 import { Data, Empty, Link, Page as Frame, Panel, Summary } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
 
 type Study = OutputOf<'researcher.studies'>[number];
 

@@ -13,9 +13,9 @@ import {
 import type { SummaryRow } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { numberText } from '../../words/dates.ts';
-import { listText } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
+import { numberText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
 import { Cohort } from './cohort.tsx';
 
 type Exported = OutputOf<'researcher.export'>;

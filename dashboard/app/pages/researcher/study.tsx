@@ -1,12 +1,12 @@
 import { Data, Empty, Link, Page as Frame, Panel, Summary, Table, Tag, Time } from '../../design/index.ts';
 import type { Column, Tone } from '../../design/index.ts';
-import type { PageProps } from '../../router/routes.ts';
+import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
-import { listText } from '../../words/manner.ts';
-import { t } from '../../words/translate.ts';
-import { Ready } from '../parts/ready.tsx';
-import { categoryText, monthsText } from './condition.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { categoryText, monthsText } from './share-scope-text.ts';
 import { StudyExport } from './study-export.tsx';
 import { purposeText } from './studies.tsx';
 import { participantText } from './participant.ts';

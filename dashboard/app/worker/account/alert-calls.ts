@@ -1,11 +1,11 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
-import { ClientError, writeOwnerOnce } from '#node/client';
-import type { Submitted } from '#node/client';
-import { optionsOf } from '../call-options.ts';
-import type { WorkerContext } from '../context.ts';
+import { ClientError, writeOwnerOnce } from '#client/sdk';
+import type { Submitted } from '#client/sdk';
+import { optionsOf } from '../rpc/call-options.ts';
+import type { WorkerContext } from '../rpc/context.ts';
 import { idOf } from '../directory.ts';
-import { wardOf } from '../doctor/ward.ts';
-import { personOrNothing } from '../record/person.ts';
+import { wardOf } from '../record/doctor-access.ts';
+import { personOrNothing } from '../record/patient-identity.ts';
 import { alertsOf, countAlerts } from './alerts.ts';
 import type { Alert } from './alerts.ts';
 

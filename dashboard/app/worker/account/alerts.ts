@@ -23,7 +23,7 @@ import {
 import type { Get } from '#consensus/ledger';
 import { fingerprintOf } from '../administrator/fingerprint.ts';
 import { timesAt } from '../block-times.ts';
-import type { WorkerContext } from '../context.ts';
+import type { WorkerContext } from '../rpc/context.ts';
 
 /** Ids and keys are hex. `person` is whom the alert is about. */
 export type Alert = { person: string } & (

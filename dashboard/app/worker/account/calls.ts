@@ -1,8 +1,8 @@
-import { LABEL_LENGTH_MAX } from '#node/client';
-import type { WorkerContext } from '../context.ts';
-import { unsentDraftsOf } from '../draft/calls.ts';
-import { enter, keysOf } from './entry.ts';
-import type { UnlockInput } from './entry.ts';
+import { LABEL_LENGTH_MAX } from '#client/sdk';
+import type { WorkerContext } from '../rpc/context.ts';
+import { unsentDraftsOf } from '../browser-store/drafts.ts';
+import { enter, keysOf } from './sign-in.ts';
+import type { UnlockInput } from './sign-in.ts';
 import {
   accessView,
   beginReplacement,
@@ -12,13 +12,13 @@ import {
 } from './key-replacement.ts';
 import { statusOf } from './node-status.ts';
 import { register } from './registration.ts';
-import { placeOf } from './place.ts';
+import { placeOf } from './serving-node.ts';
 import { saltOf } from './passkey-salt.ts';
-import { comeBack, keep } from './kept-account.ts';
-import { application } from './application.ts';
+import { comeBack, keep } from './resume-session.ts';
+import { application } from './application-status.ts';
 import { alertCalls } from './alert-calls.ts';
-import { requestRecovery } from './recovery.ts';
-import { verifyProof } from './proof.ts';
+import { requestRecovery } from './recovery-request.ts';
+import { verifyProof } from './verify-proof.ts';
 
 export const accountCalls = {
   /** Who is signed in. */

@@ -1,13 +1,13 @@
 import { derivePersonKeys, fromHex, rootFromRecoveryCode, toHex } from '#crypto';
-import { keysUnderId, newRecoveryCode, reviewAccess } from '#node/client';
-import type { PhrClient, ReplacementObstacle } from '#node/client';
-import type { WorkerContext } from '../context.ts';
+import { keysUnderId, newRecoveryCode, reviewAccess } from '#client/sdk';
+import type { PhrClient, ReplacementObstacle } from '#client/sdk';
+import type { WorkerContext } from '../rpc/context.ts';
 import { institutionName, whoAre } from '../directory.ts';
 import type { Who } from '../directory.ts';
-import { dropKeyrings } from '../kept/keyrings.ts';
-import { clientOf, enter, keysOf, signIn } from './entry.ts';
-import type { Entry } from './entry.ts';
-import { placeOf } from './place.ts';
+import { dropKeyrings } from '../cache/keyring-cache.ts';
+import { clientOf, enter, keysOf, signIn } from './sign-in.ts';
+import type { Entry } from './sign-in.ts';
+import { placeOf } from './serving-node.ts';
 import { wipeKeys } from './state.ts';
 
 /** A replacement that is about to happen. Nobody is signed in meanwhile, because it ends every session of the old keys. */

@@ -1,5 +1,5 @@
-import { statusSchema } from '#node/client';
-import type { NodeStatus } from '#node/client';
+import { statusSchema } from '#client/sdk';
+import type { NodeStatus } from '#client/sdk';
 
 let known: NodeStatus | undefined;
 

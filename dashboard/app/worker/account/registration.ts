@@ -1,11 +1,11 @@
 import { derivePersonKeys, fromHex, toHex } from '#crypto';
 import type { PersonRole } from '#consensus/ledger';
-import { isLedgerRefusal } from '#node/client';
-import type { Profile } from '#node/client';
-import type { WorkerContext } from '../context.ts';
-import { clientOf, enter } from './entry.ts';
-import type { Entry } from './entry.ts';
-import { placeOf } from './place.ts';
+import { isLedgerRefusal } from '#client/sdk';
+import type { Profile } from '#client/sdk';
+import type { WorkerContext } from '../rpc/context.ts';
+import { clientOf, enter } from './sign-in.ts';
+import type { Entry } from './sign-in.ts';
+import { placeOf } from './serving-node.ts';
 
 export interface RegistrationInput {
   role: Exclude<PersonRole, 'administrator' | 'auditor'>;

@@ -1,9 +1,9 @@
 import { toHex, wipe } from '#crypto';
 import type { PersonKeys } from '#crypto';
-import { ClientError } from '#node/client';
-import type { SignedIn } from '../context.ts';
-import { keepHeight } from '../kept/heights.ts';
-import type { LockReason, SessionView } from '../messages.ts';
+import { ClientError } from '#client/sdk';
+import type { SignedIn } from '../rpc/context.ts';
+import { keepHeight } from '../browser-store/verified-heights.ts';
+import type { LockReason, SessionView } from '../rpc/protocol.ts';
 
 /** Keys that were made for an application which is not complete yet: it goes on with the same ones. */
 export interface Draft {

@@ -7,8 +7,8 @@ import { home } from './home.ts';
 import { lookFor, move, moves, receive } from './moves.ts';
 import { assign, decide, doctors, endAssignment, people, person, queue } from './people.ts';
 import { actOnRecovery, disputedRecovery, readRecovery, recoveries } from './recovery.ts';
-import { withClient } from '../with-client.ts';
-import { countForProfessional } from '../waiting.ts';
+import { withClient } from '../rpc/with-client.ts';
+import { countForProfessional } from '../task-counts.ts';
 
 /** What an administrator's pages ask of the worker. */
 export const administratorCalls = {

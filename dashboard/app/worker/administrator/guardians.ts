@@ -1,14 +1,14 @@
 import { equalBytes, toHex } from '#crypto';
 import { guardianKeys, readGuardianshipsAt } from '#consensus/ledger';
 import type { GuardianshipAt } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#node/client';
+import { ClientError, mapConcurrently } from '#client/sdk';
 import { idOf, nameOf } from '../directory.ts';
 import { linesOf, named } from '../guardianships.ts';
 import type { GuardianshipLine } from '../guardianships.ts';
-import type { WorkerContext } from '../context.ts';
-import { concernedAt, peopleAt } from './lines.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { concernedAt, peopleAt } from './person-rows.ts';
 import { homeOf } from './people.ts';
-import { optionsOf } from '../call-options.ts';
+import { optionsOf } from '../rpc/call-options.ts';
 import { timesAt } from '../block-times.ts';
 
 export interface OfficeLine extends GuardianshipLine {

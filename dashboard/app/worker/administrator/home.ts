@@ -1,10 +1,10 @@
 import { equalBytes } from '#crypto';
 import { PERSON_ROLES } from '#consensus/ledger';
-import type { CallOptions } from '#node/client';
-import type { WorkerContext } from '../context.ts';
+import type { CallOptions } from '#client/sdk';
+import type { WorkerContext } from '../rpc/context.ts';
 import { EMERGENCIES_LOOKED_AT, emergenciesFor } from '../emergencies.ts';
 import { homeOf } from './people.ts';
-import { peopleAt } from './lines.ts';
+import { peopleAt } from './person-rows.ts';
 
 /** What waits for an administrator, in numbers. */
 export interface AdministratorHome {

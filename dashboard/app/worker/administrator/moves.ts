@@ -1,15 +1,15 @@
 import { equalBytes, toHex } from '#crypto';
 import { readMove, readRecovery, stateKeys } from '#consensus/ledger';
 import type { Move } from '#consensus/ledger';
-import { ClientError } from '#node/client';
-import type { PhrClient } from '#node/client';
+import { ClientError } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
 import { idOf, institutionName, namesOf, nameOf } from '../directory.ts';
 import { institutionsOf } from '../institutions.ts';
-import type { WorkerContext } from '../context.ts';
-import { applicantLine, appliedAtMs, concernedAt } from './lines.ts';
-import type { Applicant } from './lines.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { applicantLine, appliedAtMs, concernedAt } from './person-rows.ts';
+import type { Applicant } from './person-rows.ts';
 import { homeOf } from './people.ts';
-import { optionsOf } from '../call-options.ts';
+import { optionsOf } from '../rpc/call-options.ts';
 import { timesAt } from '../block-times.ts';
 
 /** A patient who wishes to come, or to leave. Ids are hex. */

@@ -1,16 +1,16 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import { PERSON_ROLES, readIdentifiers, stateKeys } from '#consensus/ledger';
 import type { PersonRole, TransactionKind } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#node/client';
-import type { CallOptions, PhrClient, Profile } from '#node/client';
-import type { WorkerContext } from '../context.ts';
+import { ClientError, mapConcurrently } from '#client/sdk';
+import type { CallOptions, PhrClient, Profile } from '#client/sdk';
+import type { WorkerContext } from '../rpc/context.ts';
 import { idOf, institutionName, listedName, profileOf, whoAre } from '../directory.ts';
 import type { Who } from '../directory.ts';
 import { everyInstitution } from '../institutions.ts';
 import { fingerprintOf } from './fingerprint.ts';
-import { applicantLine, appliedAtMs, peopleAt, personLine } from './lines.ts';
-import type { Applicant, PersonLine } from './lines.ts';
-import { optionsOf } from '../call-options.ts';
+import { applicantLine, appliedAtMs, peopleAt, personLine } from './person-rows.ts';
+import type { Applicant, PersonLine } from './person-rows.ts';
+import { optionsOf } from '../rpc/call-options.ts';
 import { timesAt } from '../block-times.ts';
 
 export interface Decided {

@@ -6,13 +6,13 @@ import {
   readRecoveryDispute,
   stateKeys,
 } from '#consensus/ledger';
-import { ClientError } from '#node/client';
+import { ClientError } from '#client/sdk';
 import * as z from 'zod/mini';
-import type { WorkerContext } from '../context.ts';
+import type { WorkerContext } from '../rpc/context.ts';
 import { idOf, whoAre } from '../directory.ts';
 import type { Who } from '../directory.ts';
 import { fingerprintOf } from './fingerprint.ts';
-import { concernedAt } from './lines.ts';
+import { concernedAt } from './person-rows.ts';
 import { homeOf } from './people.ts';
 
 const FILE_BYTES_MAX = 64 * 1024;

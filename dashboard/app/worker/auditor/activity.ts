@@ -1,4 +1,4 @@
-import type { CallOptions, PhrClient } from '#node/client';
+import type { CallOptions, PhrClient } from '#client/sdk';
 import { proofAt } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
 import { linesOf } from './events.ts';

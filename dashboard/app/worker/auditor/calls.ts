@@ -1,11 +1,11 @@
 import { whoAre } from '../directory.ts';
 import { actOnEmergency, emergencyLines } from '../emergencies.ts';
-import { withClient } from '../with-client.ts';
+import { withClient } from '../rpc/with-client.ts';
 import { activity } from './activity.ts';
 import { eventPage } from './events.ts';
 import { exportFile } from './export.ts';
-import { verifyChain } from './replay.ts';
-import { countForProfessional } from '../waiting.ts';
+import { verifyChain } from './verify-chain.ts';
+import { countForProfessional } from '../task-counts.ts';
 
 /** What an auditor's pages ask of the worker. */
 export const auditorCalls = {

@@ -1,9 +1,9 @@
 import { fromHex, toHex } from '#crypto';
-import type { CallOptions, EventRange, EventStretch, LedgerLine, PhrClient } from '#node/client';
+import type { CallOptions, EventRange, EventStretch, LedgerLine, PhrClient } from '#client/sdk';
 import { whoAre } from '../directory.ts';
 import type { Who } from '../directory.ts';
 import { proofAt } from '../record/proof.ts';
-import { isNamed } from '../../words/name-match.ts';
+import { isNamed } from '../../i18n/name-match.ts';
 
 /** Kinds that belong together, in the order of the filter. */
 export const EVENT_GROUPS = {

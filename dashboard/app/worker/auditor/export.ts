@@ -1,7 +1,7 @@
 import { encode, toHex, utf8 } from '#crypto';
-import { ClientError } from '#node/client';
-import type { CallOptions, PhrClient } from '#node/client';
-import { auditEventsOf, csvCell, encodeResource } from '#node/records';
+import { ClientError } from '#client/sdk';
+import type { CallOptions, PhrClient } from '#client/sdk';
+import { auditEventsOf, csvCell, encodeResource } from '#client/clinical';
 import { idOf } from '../directory.ts';
 import { everyInstitution } from '../institutions.ts';
 import { allFitting } from './events.ts';

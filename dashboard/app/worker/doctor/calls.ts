@@ -1,13 +1,13 @@
-import { countForProfessional } from '../waiting.ts';
+import { countForProfessional } from '../task-counts.ts';
 import { home } from './home.ts';
 import { giveKeys, patients } from './patients.ts';
-import { whose } from './chart.ts';
+import { whose } from './patient-banner.ts';
 import { addNote } from './notes.ts';
 import { refuseRequest, requestAccess, requests, whoToAsk } from './requests.ts';
-import { recipients } from '../record/recipients.ts';
+import { recipients } from '../sharing/recipients.ts';
 import { delegate, delegations, revoke } from './delegations.ts';
-import { findPatient, knownPatients } from './known.ts';
-import { followOpened, shared, sharedGrant } from './shared.ts';
+import { findPatient, knownPatients } from './known-patients.ts';
+import { followOpened, shared, sharedGrant } from './shared-with-me.ts';
 import { emergencies, emergencyPlace, endEmergency, openEmergency, requestEmergency } from './emergency.ts';
 
 /** What a doctor does. */

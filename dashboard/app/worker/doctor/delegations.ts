@@ -1,12 +1,12 @@
 import { toHex } from '#crypto';
 import { namesOf } from '../directory.ts';
-import type { WorkerContext } from '../context.ts';
-import { revokeShare, sharesIn, termsOnRecord } from '../record/shares.ts';
-import type { GivenShare } from '../record/shares.ts';
-import { grantOnRecord } from '../record/consent.ts';
-import type { ShareInput } from '../record/consent.ts';
-import { assignmentsOf, requireInCharge, wardOf } from './ward.ts';
-import { personOrNothing, UNNAMED } from '../record/person.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { revokeShare, sharesIn, termsOnRecord } from '../sharing/given-shares.ts';
+import type { GivenShare } from '../sharing/given-shares.ts';
+import { grantOnRecord } from '../sharing/grant-share.ts';
+import type { ShareInput } from '../sharing/grant-share.ts';
+import { assignmentsOf, requireInCharge, wardOf } from '../record/doctor-access.ts';
+import { personOrNothing, UNNAMED } from '../record/patient-identity.ts';
 
 /** A grant that this doctor gave for one of her patients. */
 export interface Delegation extends GivenShare {

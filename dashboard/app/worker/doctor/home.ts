@@ -1,6 +1,6 @@
 import { equalBytes } from '#crypto';
-import type { WorkerContext } from '../context.ts';
-import { openRequests } from '../request.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { openRequests } from '../sharing/incoming-requests.ts';
 import { EMERGENCIES_LOOKED_AT, emergenciesFor } from '../emergencies.ts';
 import { proofAt } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';

@@ -1,13 +1,13 @@
-import { ClientError } from '#node/client';
-import type { UploadRecord } from '#node/client';
-import { attach, clinicalMonthOf, encodeResource, wordsOf } from '#node/records';
-import type { WorkerContext } from '../context.ts';
-import { subjectOf } from '../self.ts';
-import type { Self } from '../self.ts';
-import { prepared, writtenOf } from '../record/writing.ts';
-import type { Written } from '../record/writing.ts';
-import { saveForm } from '../record/form.ts';
-import { requireInCharge } from './ward.ts';
+import { ClientError } from '#client/sdk';
+import type { UploadRecord } from '#client/sdk';
+import { attach, clinicalMonthOf, encodeResource, wordsOf } from '#client/clinical';
+import type { WorkerContext } from '../rpc/context.ts';
+import { subjectOf } from '../record/chart-access.ts';
+import type { Self } from '../record/chart-access.ts';
+import { prepared, writtenOf } from '../record/write-records.ts';
+import type { Written } from '../record/write-records.ts';
+import { saveForm } from '../record/save-form.ts';
+import { requireInCharge } from '../record/doctor-access.ts';
 
 export interface NoteInput {
   patient: string;

@@ -1,15 +1,15 @@
 import { equalBytes, toHex } from '#crypto';
 import { readRestartHeight, stateKeys } from '#consensus/ledger';
-import { mapConcurrently } from '#node/client';
-import type { KnownValue } from '#node/client';
+import { mapConcurrently } from '#client/sdk';
+import type { KnownValue } from '#client/sdk';
 import { institutionName } from '../directory.ts';
-import type { WorkerContext } from '../context.ts';
-import { keepView, lastView } from '../last-view.ts';
-import type { Self } from '../self.ts';
-import { marksOf } from '../record/mark.ts';
-import { personOrNothing, UNNAMED } from '../record/person.ts';
-import type { PersonView } from '../record/person.ts';
-import { assignmentsOf, requireInCharge, wardOf } from './ward.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { keepView, lastView } from '../cache/view-cache.ts';
+import type { Self } from '../record/chart-access.ts';
+import { marksOf } from '../cache/change-tokens.ts';
+import { personOrNothing, UNNAMED } from '../record/patient-identity.ts';
+import type { PersonView } from '../record/patient-identity.ts';
+import { assignmentsOf, requireInCharge, wardOf } from '../record/doctor-access.ts';
 
 /** What several ask for at a time goes in one request. */
 const LINES_CONCURRENT = 48;

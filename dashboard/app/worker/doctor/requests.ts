@@ -1,12 +1,12 @@
 import { toHex } from '#crypto';
 import type { GrantRequest, PersonRole } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#node/client';
-import type { Study } from '#node/records';
+import { ClientError, mapConcurrently } from '#client/sdk';
+import type { Study } from '#client/clinical';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
-import type { WorkerContext } from '../context.ts';
-import { requestToMe } from '../request.ts';
-import { studyAndMessage } from '../study.ts';
-import { keepAsked, namesOfPatients } from './known.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { requestToMe } from '../sharing/incoming-requests.ts';
+import { studyAndMessage } from '../sharing/study-request.ts';
+import { keepAsked, namesOfPatients } from './known-patients.ts';
 
 /** A request to see something, as either side sees it. Ids are hex. */
 export interface DoctorRequest {

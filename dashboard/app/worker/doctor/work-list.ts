@@ -1,13 +1,13 @@
 import { toHex } from '#crypto';
-import type { Hit, PhrClient } from '#node/client';
-import { ClientError } from '#node/client';
-import { CATEGORIES } from '#node/records';
-import type { WorkerContext } from '../context.ts';
-import { keepView, lastView } from '../last-view.ts';
-import { recentMonths } from '../record/chart.ts';
-import { personOrNothing } from '../record/person.ts';
-import type { PersonView } from '../record/person.ts';
-import type { Self } from '../self.ts';
+import type { Hit, PhrClient } from '#client/sdk';
+import { ClientError } from '#client/sdk';
+import { CATEGORIES } from '#client/clinical';
+import type { WorkerContext } from '../rpc/context.ts';
+import { keepView, lastView } from '../cache/view-cache.ts';
+import { recentMonths } from '../record/find-and-open.ts';
+import { personOrNothing } from '../record/patient-identity.ts';
+import type { PersonView } from '../record/patient-identity.ts';
+import type { Self } from '../record/chart-access.ts';
 import { growing, isUnchanged, linesOf, PATIENTS } from './patients.ts';
 import type { PatientLine } from './patients.ts';
 

@@ -1,14 +1,14 @@
-import { ClientError } from '#node/client';
-import { appointmentOf, appointmentResource, cancelledAppointment, clinicalMonthOf } from '#node/records';
-import type { AppointmentEntry } from '#node/records';
-import type { WorkerContext } from '../context.ts';
-import { recordById } from '../record/chart.ts';
-import { saveForm } from '../record/form.ts';
-import { ownerFor } from '../record/whose.ts';
-import type { RecordPlace } from '../record/whose.ts';
-import { prepared, writtenOf } from '../record/writing.ts';
-import type { Written } from '../record/writing.ts';
-import { subjectOf } from '../self.ts';
+import { ClientError } from '#client/sdk';
+import { appointmentOf, appointmentResource, cancelledAppointment, clinicalMonthOf } from '#client/clinical';
+import type { AppointmentEntry } from '#client/clinical';
+import type { WorkerContext } from '../rpc/context.ts';
+import { recordById } from '../record/find-and-open.ts';
+import { saveForm } from '../record/save-form.ts';
+import { ownerFor } from '../record/resolve-access.ts';
+import type { RecordPlace } from '../record/resolve-access.ts';
+import { prepared, writtenOf } from '../record/write-records.ts';
+import type { Written } from '../record/write-records.ts';
+import { subjectOf } from '../record/chart-access.ts';
 import { replace, resourceOf } from './entries.ts';
 
 /** `record`: the one that it changes; empty for a new one. */

@@ -1,18 +1,18 @@
 import { toHex } from '#crypto';
-import { ClientError, versionOf } from '#node/client';
-import type { OpenedRecord } from '#node/client';
-import { encodeResource, keyEntryOf, keyEntryResource, parseResource, struckCopyOf } from '#node/records';
-import type { Authored, KeyEntry, Resource } from '#node/records';
-import type { WorkerContext } from '../context.ts';
-import { subjectOf } from '../self.ts';
-import type { Self } from '../self.ts';
-import { prepared, writtenOf } from '../record/writing.ts';
-import type { Written } from '../record/writing.ts';
-import { openedOf, recordById } from '../record/chart.ts';
-import { saveForm } from '../record/form.ts';
-import { holdsFor } from '../record/holding.ts';
-import { isDoctor, ownerFor } from '../record/whose.ts';
-import type { RecordPlace } from '../record/whose.ts';
+import { ClientError, versionOf } from '#client/sdk';
+import type { OpenedRecord } from '#client/sdk';
+import { encodeResource, keyEntryOf, keyEntryResource, parseResource, struckCopyOf } from '#client/clinical';
+import type { Authored, KeyEntry, Resource } from '#client/clinical';
+import type { WorkerContext } from '../rpc/context.ts';
+import { subjectOf } from '../record/chart-access.ts';
+import type { Self } from '../record/chart-access.ts';
+import { prepared, writtenOf } from '../record/write-records.ts';
+import type { Written } from '../record/write-records.ts';
+import { openedOf, recordById } from '../record/find-and-open.ts';
+import { saveForm } from '../record/save-form.ts';
+import { holdsFor } from '../record/key-information.ts';
+import { isDoctor, ownerFor } from '../record/resolve-access.ts';
+import type { RecordPlace } from '../record/resolve-access.ts';
 
 /** `record`: the one that it corrects; empty for a new entry. */
 export interface SaveEntry extends RecordPlace {

@@ -1,13 +1,13 @@
-import type { WorkerContext } from '../context.ts';
+import type { WorkerContext } from '../rpc/context.ts';
 import { countWaiting, home } from './home.ts';
-import { addReading } from '../record/writing.ts';
+import { addReading } from '../record/write-records.ts';
 import { discardUpload, pauseUpload, uploadDocument } from './uploads.ts';
 import { importFile, lastImport, lookAtFile, undoImport } from './import.ts';
 import { downloadAll } from './download.ts';
-import { audit, lineProof } from './audit.ts';
-import { auditFile } from './audit-file.ts';
+import { audit, lineProof } from './audit-log.ts';
+import { auditFile } from './audit-export.ts';
 import { grants, refuse, request, requests, revoke, share } from './sharing.ts';
-import { recipients } from '../record/recipients.ts';
+import { recipients } from '../sharing/recipients.ts';
 import {
   acceptDoctor,
   doctors,
@@ -18,10 +18,10 @@ import {
   optOut,
   reviewEmergency,
   summary,
-} from './care.ts';
+} from './doctors-and-emergency.ts';
 import { endWard, guardians, renewKeys } from './guardians.ts';
 import { askToMove, institution, stay } from './institution.ts';
-import { sealed, startAnew, unsealWithCode, unsealWithDeposit } from './sealed.ts';
+import { sealed, startAnew, unsealWithCode, unsealWithDeposit } from './unseal.ts';
 import { devices, enrol, invite, revokeDevice } from './devices.ts';
 
 /** What a patient does with her own record. */

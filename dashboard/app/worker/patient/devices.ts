@@ -1,11 +1,11 @@
 import { toHex } from '#crypto';
-import { encodeEnrolmentCode, inviteDevice, readAnswer } from '#node/client';
-import { ClientError } from '#node/client';
-import type { EnrolmentCode } from '#node/client';
-import { monthsBetween } from '#node/records';
-import type { WorkerContext } from '../context.ts';
+import { encodeEnrolmentCode, inviteDevice, readAnswer } from '#client/sdk';
+import { ClientError } from '#client/sdk';
+import type { EnrolmentCode } from '#client/sdk';
+import { monthsBetween } from '#client/clinical';
+import type { WorkerContext } from '../rpc/context.ts';
 import { timeAt } from '../block-times.ts';
-import { selfOf } from '../self.ts';
+import { selfOf } from '../record/chart-access.ts';
 import { idOf } from '../directory.ts';
 
 export interface DeviceLine {

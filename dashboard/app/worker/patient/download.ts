@@ -1,10 +1,10 @@
-import { openAttached } from '#node/client';
-import type { AttachedFiles } from '#node/client';
-import { bundleOf, exportEntriesOf, INLINE_BYTES_MAX } from '#node/records';
-import type { ExportFile } from '#node/records';
-import { recordsOf } from '../record/chart.ts';
-import type { WorkerContext } from '../context.ts';
-import { selfOf } from '../self.ts';
+import { openAttached } from '#client/sdk';
+import type { AttachedFiles } from '#client/sdk';
+import { bundleOf, exportEntriesOf, INLINE_BYTES_MAX } from '#client/clinical';
+import type { ExportFile } from '#client/clinical';
+import { recordsOf } from '../record/find-and-open.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { selfOf } from '../record/chart-access.ts';
 
 export interface Downloaded {
   name: string;

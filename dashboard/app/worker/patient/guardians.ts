@@ -15,9 +15,9 @@ import { idOf } from '../directory.ts';
 import { linesOf } from '../guardianships.ts';
 import type { GuardianshipLine } from '../guardianships.ts';
 import { timeAt } from '../block-times.ts';
-import type { WorkerContext } from '../context.ts';
-import { selfOf } from '../self.ts';
-import type { Self } from '../self.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { selfOf } from '../record/chart-access.ts';
+import type { Self } from '../record/chart-access.ts';
 
 /** Who may act for me. */
 export interface GuardianLine extends GuardianshipLine {

@@ -2,15 +2,15 @@ import { toHex } from '#crypto';
 import { listCountKey, readCount } from '#consensus/ledger';
 import { proofAt } from '../record/proof.ts';
 import type { ProofView } from '../record/proof.ts';
-import type { WorkerContext } from '../context.ts';
-import { auditLines } from './access-lines.ts';
-import type { AccessLine } from './access-lines.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { auditLines } from './audit-entries.ts';
+import type { AccessLine } from './audit-entries.ts';
 import { recordsIn, visitsOf } from './visits.ts';
-import { openRequests } from '../request.ts';
-import { selfOf } from '../self.ts';
-import type { Self } from '../self.ts';
-import { unreadMessages } from '../contact/unread.ts';
-import { adviceThreads, unreadIn } from '../contact/advice.ts';
+import { openRequests } from '../sharing/incoming-requests.ts';
+import { selfOf } from '../record/chart-access.ts';
+import type { Self } from '../record/chart-access.ts';
+import { unreadMessages } from '../messaging/unread.ts';
+import { adviceThreads, unreadIn } from '../messaging/consult-unread.ts';
 
 export interface HomeView {
   proof: ProofView;

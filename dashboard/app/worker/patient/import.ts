@@ -7,17 +7,17 @@ import type {
   ImportOverview,
   OpenedFile,
   RejectFacts,
-} from '#node/records';
-import { failureOf, RecordsError, withdrawnIn } from '#node/records';
-import { knownPatients, restore, withdraw, writeOwnerOnce } from '#node/client';
-import type { UploadedRecord, UploadRecord } from '#node/client';
+} from '#client/clinical';
+import { failureOf, RecordsError, withdrawnIn } from '#client/clinical';
+import { knownPatients, restore, withdraw, writeOwnerOnce } from '#client/sdk';
+import type { UploadedRecord, UploadRecord } from '#client/sdk';
 import { institutionsOf } from '../institutions.ts';
-import type { WorkerContext } from '../context.ts';
-import { keepView, lastView } from '../last-view.ts';
-import { openedOf } from '../record/chart.ts';
-import { keep } from '../record/keep-summary.ts';
-import { selfOf, subjectOf } from '../self.ts';
-import { prepared, uploadOnce } from '../record/writing.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { keepView, lastView } from '../cache/view-cache.ts';
+import { openedOf } from '../record/find-and-open.ts';
+import { keep } from '../record/refresh-summary.ts';
+import { selfOf, subjectOf } from '../record/chart-access.ts';
+import { prepared, uploadOnce } from '../record/write-records.ts';
 
 /** How far a file has come. Plain data: the page keeps it and gives it back to go on. */
 export interface ImportReport {

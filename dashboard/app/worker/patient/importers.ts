@@ -1,2 +1,2 @@
 // The readers of import formats are large, so the worker loads them on demand through this module.
-export { openRecords, overviewOf } from '#node/records';
+export { openRecords, overviewOf } from '#client/clinical';

@@ -1,12 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
 import { readMove, readPerson, readRecovery, stateKeys } from '#consensus/ledger';
-import { ClientError, emptyProfile } from '#node/client';
-import type { Profile } from '#node/client';
+import { ClientError, emptyProfile } from '#client/sdk';
+import type { Profile } from '#client/sdk';
 import { idOf, institutionName, profileOf } from '../directory.ts';
 import { institutionsOf } from '../institutions.ts';
-import type { WorkerContext } from '../context.ts';
+import type { WorkerContext } from '../rpc/context.ts';
 import { timeAt } from '../block-times.ts';
-import { selfOf } from '../self.ts';
+import { selfOf } from '../record/chart-access.ts';
 
 interface Institution {
   /** Hex. */

@@ -1,18 +1,18 @@
 import { equalBytes, toHex } from '#crypto';
 import { readPerson, stateKeys } from '#consensus/ledger';
 import type { GrantRequest } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#node/client';
-import type { Study } from '#node/records';
+import { ClientError, mapConcurrently } from '#client/sdk';
+import type { Study } from '#client/clinical';
 import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
-import { grantOnRecord } from '../record/consent.ts';
-import type { ShareInput } from '../record/consent.ts';
-import type { WorkerContext } from '../context.ts';
-import { requestToMe } from '../request.ts';
-import { selfOf } from '../self.ts';
-import type { Self } from '../self.ts';
-import { studyAndMessage, studyAskedIn } from '../study.ts';
-import { revokeShare, sharesIn, termsOnRecord } from '../record/shares.ts';
-import type { GivenShare } from '../record/shares.ts';
+import { grantOnRecord } from '../sharing/grant-share.ts';
+import type { ShareInput } from '../sharing/grant-share.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { requestToMe } from '../sharing/incoming-requests.ts';
+import { selfOf } from '../record/chart-access.ts';
+import type { Self } from '../record/chart-access.ts';
+import { studyAndMessage, studyAskedIn } from '../sharing/study-request.ts';
+import { revokeShare, sharesIn, termsOnRecord } from '../sharing/given-shares.ts';
+import type { GivenShare } from '../sharing/given-shares.ts';
 
 /** A grant as the patient sees it. What was granted is known where a copy of it lies in her record. */
 export interface GrantLine extends GivenShare {

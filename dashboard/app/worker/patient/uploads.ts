@@ -1,12 +1,12 @@
 import { toHex } from '#crypto';
-import { blobSource, ClientError, FILE_BYTES_MAX } from '#node/client';
-import type { FileProgress, UploadRecord } from '#node/client';
-import { categoryOf, clinicalMonthOf, documentReference, encodeResource, keywordsOf } from '#node/records';
-import type { WorkerContext } from '../context.ts';
-import { selfOf, subjectOf } from '../self.ts';
-import type { Self } from '../self.ts';
-import type { Written } from '../record/writing.ts';
-import { addDocument, dayOf, isShownWhole } from '../record/writing.ts';
+import { blobSource, ClientError, FILE_BYTES_MAX } from '#client/sdk';
+import type { FileProgress, UploadRecord } from '#client/sdk';
+import { categoryOf, clinicalMonthOf, documentReference, encodeResource, keywordsOf } from '#client/clinical';
+import type { WorkerContext } from '../rpc/context.ts';
+import { selfOf, subjectOf } from '../record/chart-access.ts';
+import type { Self } from '../record/chart-access.ts';
+import type { Written } from '../record/write-records.ts';
+import { addDocument, dayOf, isShownWhole } from '../record/write-records.ts';
 
 const UNNAMED_TYPE = 'application/octet-stream';
 /** A node that is away for longer is left to the person: what is stored stays, and she goes on later. */

@@ -1,4 +1,4 @@
-import type { AccessLine } from './access-lines.ts';
+import type { AccessLine } from './audit-entries.ts';
 
 /** Acts of one visit of one person: a doctor who reads a record opens it in many steps. */
 const VISIT_MS = 30 * 60_000;

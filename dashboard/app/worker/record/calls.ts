@@ -1,8 +1,8 @@
-import { pendingLines, printed } from './audit-lines.ts';
-import { holds } from './holds.ts';
-import { latest, list, newest, nodeView, open, series, some } from './reader.ts';
-import { courseOf } from './results.ts';
-import { saveStoredFile } from './file.ts';
+import { pendingLines, printed } from './audit-reports.ts';
+import { holds } from './get-key-information.ts';
+import { latest, list, newest, nodeView, open, series, some } from './read-handlers.ts';
+import { courseOf } from './measurements/lab-results.ts';
+import { saveStoredFile } from './stored-file.ts';
 
 /** How a record is read, whoever may: her own, a patient's of hers, of somebody in her care, or what is shared with her. */
 export const recordCalls = {

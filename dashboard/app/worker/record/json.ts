@@ -1,5 +1,5 @@
-import { isObject } from '#node/records';
-import type { JsonObject } from '#node/records';
+import { isObject } from '#client/clinical';
+import type { JsonObject } from '#client/clinical';
 
 /** JSON of a record's bytes, whoever wrote them; undefined when they are none. */
 export function parseJson(bytes: Uint8Array): JsonObject | undefined {

@@ -1,4 +1,4 @@
-import type { CallOptions, PhrClient, SearchResult } from '#node/client';
+import type { CallOptions, PhrClient, SearchResult } from '#client/sdk';
 import { institutionsOf } from '../institutions.ts';
 
 /** That an answer is whole: the block against which every part of it was proven, and who signed that block. */

@@ -1,11 +1,11 @@
 import { toHex } from '#crypto';
-import type { Hit, OpenedRecord } from '#node/client';
-import { isInRangesOf, plainWordsOf, searchedWordsIn, similarWords } from '#node/records';
-import type { Self } from '../self.ts';
-import { hitsOf, openAll, openedOf } from './chart.ts';
-import type { ChartInit, Found } from './chart.ts';
-import { holdingRecords } from './holding.ts';
-import { resourceIn } from './read.ts';
+import type { Hit, OpenedRecord } from '#client/sdk';
+import { isInRangesOf, plainWordsOf, searchedWordsIn, similarWords } from '#client/clinical';
+import type { Self } from './chart-access.ts';
+import { hitsOf, openAll, openedOf } from './find-and-open.ts';
+import type { ChartInit, Found } from './find-and-open.ts';
+import { holdingRecords } from './key-information.ts';
+import { resourceIn } from './resource-view.ts';
 
 /** Opened for their words, beside the key information: the others are found by these words as well. */
 const READ_MAX = 500;

@@ -1,5 +1,5 @@
-import { withClient } from '../with-client.ts';
-import { accesses } from './accesses.ts';
+import { withClient } from '../rpc/with-client.ts';
+import { accesses } from './audit-log.ts';
 import { exportStudy } from './export.ts';
 import { ask, sentRequests } from './requests.ts';
 import { studies } from './studies.ts';

@@ -1,8 +1,8 @@
 import { fromHex, toHex } from '#crypto';
-import type { CallOptions, OpenedRecord, PhrClient } from '#node/client';
-import { ClientError } from '#node/client';
-import { cohortTable, exportForResearch, parseResource } from '#node/records';
-import type { CohortRow, Resource } from '#node/records';
+import type { CallOptions, OpenedRecord, PhrClient } from '#client/sdk';
+import { ClientError } from '#client/sdk';
+import { cohortTable, exportForResearch, parseResource } from '#client/clinical';
+import type { CohortRow, Resource } from '#client/clinical';
 import { everyInstitution } from '../institutions.ts';
 import { studies } from './studies.ts';
 

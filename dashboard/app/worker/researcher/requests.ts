@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
-import { ClientError } from '#node/client';
-import type { CallOptions, PhrClient } from '#node/client';
-import { isProtocol, studyPurpose } from '#node/records';
+import { ClientError } from '#client/sdk';
+import type { CallOptions, PhrClient } from '#client/sdk';
+import { isProtocol, studyPurpose } from '#client/clinical';
 import { idOf, namesOf } from '../directory.ts';
 
 /** A request that this researcher sent. */

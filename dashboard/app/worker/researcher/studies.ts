@@ -1,8 +1,8 @@
 import { toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
-import { ClientError } from '#node/client';
-import type { CallOptions, PhrClient } from '#node/client';
-import { purposeOf } from '#node/records';
+import { ClientError } from '#client/sdk';
+import type { CallOptions, PhrClient } from '#client/sdk';
+import { purposeOf } from '#client/clinical';
 
 /** A grant for research as its delegate sees it. Patients are pseudonyms here; ids are hex. */
 export interface SharedLine {

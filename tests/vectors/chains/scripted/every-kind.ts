@@ -25,8 +25,8 @@ import {
   person,
   recordId,
 } from '../../../unit/ledger/consortium.ts';
-import { addVersion4, bodyOf, scene } from '../../../unit/ledger/matrix-scene.ts';
-import type { Patient } from '../../../unit/ledger/matrix-scene.ts';
+import { addVersion4, bodyOf, scene } from '../../../unit/ledger/permissions/matrix-fixture.ts';
+import type { Patient } from '../../../unit/ledger/permissions/matrix-fixture.ts';
 import type { Recorder } from './recorder.ts';
 
 /** Kinds that the scene of the role matrix has not used yet, in an order in which all of them apply. */

@@ -1,7 +1,7 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { argon2id } from '@noble/hashes/argon2.js';
 import { concatBytes, DOMAIN, encode, hash, kdf, prf, toHex, utf8 } from '#crypto';
-import { bytesOf } from '../../../unit/crypto/cast.ts';
+import { bytesOf } from '../../../unit/crypto/fixtures.ts';
 import { CaseList, flipped, hexOf } from './case-list.ts';
 import { addAccountEdges, addDraftEdges } from './text-edges.ts';
 

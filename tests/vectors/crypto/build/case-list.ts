@@ -1,5 +1,5 @@
 import { nobleBackend, toHex, utf8 } from '#crypto';
-import { bytesOf } from '../../../unit/crypto/cast.ts';
+import { bytesOf } from '../../../unit/crypto/fixtures.ts';
 import { GROUP_ORDER } from '../../../../crypto/scalar.ts';
 import { runCase, type VectorCase } from '../operations/run.ts';
 

@@ -3,7 +3,7 @@ import { lagrangeAtZero } from '../../../../crypto/grant/polynomial.ts';
 import { GROUP_ORDER, invertScalar, reduceScalar, scalarFromBytes, scalarToBytes } from '../../../../crypto/scalar.ts';
 import { uint32 } from '../../../../crypto/bytes.ts';
 import { frame } from '../../../../crypto/hash.ts';
-import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf, hexAll } from '../operations/fields.ts';
 import { plusOrder, type CaseList } from './case-list.ts';
 import { DELEGATE, example, HOLDERS, ISSUER, ISSUER_JSON, nodeJson, NODES, publicKeysJson, type ConversionJson } from './grants.ts';

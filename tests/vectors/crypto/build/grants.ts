@@ -10,7 +10,7 @@ import {
   toHex,
   type PersonKeys,
 } from '#crypto';
-import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf, hexAll } from '../operations/fields.ts';
 import { CaseList, flipped, hexOf } from './case-list.ts';
 import { compartmentJson, compartmentNamed } from './records.ts';

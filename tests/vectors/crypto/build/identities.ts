@@ -13,7 +13,7 @@ import {
   toHex,
   utf8,
 } from '#crypto';
-import { bytesOf, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf } from '../operations/fields.ts';
 import { CaseList, flipped, hexOf } from './case-list.ts';
 import { addKeyEdges } from './primitive-edges.ts';

@@ -1,6 +1,6 @@
 import { nobleBackend, toHex } from '#crypto';
 import { blindIdentity, deriveIdentityKeys, evaluateIdentities, identityInput } from '#crypto/identity';
-import { bytesOf, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf, hexAll } from '../operations/fields.ts';
 import { CaseList, flipped } from './case-list.ts';
 import { addIdentityEdges } from './primitive-edges.ts';

@@ -7,7 +7,7 @@ import { derivePersonKeys, DOMAIN, encode, fromHex, linkOf, nobleBackend, recove
 import { blindIdentity, deriveIdentityKeys } from '#crypto/identity';
 import { frame } from '../../../../crypto/hash.ts';
 import { prove } from '../../../../crypto/schnorr.ts';
-import { bytesOf, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { hexAll } from '../operations/fields.ts';
 import { plusOrder, type CaseList } from './case-list.ts';
 

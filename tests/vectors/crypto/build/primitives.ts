@@ -17,7 +17,7 @@ import {
   utf8,
 } from '#crypto';
 import { GROUP_ORDER, reduceScalar, scalarToBytes } from '../../../../crypto/scalar.ts';
-import { bytesOf, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf } from '../operations/fields.ts';
 import { CaseList, flipped, hexOf, textHex } from './case-list.ts';
 import { addEncodingEdges } from './primitive-edges.ts';

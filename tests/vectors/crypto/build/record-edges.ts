@@ -3,7 +3,7 @@ import { sealBody } from '../../../../crypto/record/body.ts';
 import { createChunkCipher } from '../../../../crypto/record/chunk-cipher.ts';
 import { bodyKey, recordContext, slotContext, slotMask, xorBytes } from '../../../../crypto/record/context.ts';
 import { decodeRecordHeader } from '../../../../crypto/record/header.ts';
-import { bytesOf } from '../../../unit/crypto/cast.ts';
+import { bytesOf } from '../../../unit/crypto/fixtures.ts';
 import { plusOrder, type CaseList, hexOf, textHex } from './case-list.ts';
 import { compartmentJson, compartmentNamed, kitJson, RECORD_WRITER, sealedOf, sealing } from './records.ts';
 

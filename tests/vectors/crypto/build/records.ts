@@ -17,7 +17,7 @@ import {
 import { proofContext, type RecordStatement } from '../../../../crypto/record/header.ts';
 import { prove } from '../../../../crypto/schnorr.ts';
 import { scalarToBytes } from '../../../../crypto/scalar.ts';
-import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { runCase } from '../operations/run.ts';
 import { CaseList, flipped, hexOf, textHex } from './case-list.ts';
 

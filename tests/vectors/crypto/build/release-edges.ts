@@ -19,8 +19,8 @@ import {
 } from '#crypto';
 import { lockCommitmentOf } from '../../../../crypto/grant/share-box.ts';
 import { releaseConversionContext } from '../../../../crypto/sharing/release.ts';
-import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/cast.ts';
-import { openingOf, sealedOf } from '../../../unit/crypto/sharing-forgery.ts';
+import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';
+import { openingOf, sealedOf } from '../../../unit/crypto/sharing/sharing-forgery.ts';
 import { hexOf, plusOrder, type CaseList } from './case-list.ts';
 import { DELEGATE, NODES } from './grants.ts';
 import { draws, noSealKey, pointOf, small } from './sharing-edges.ts';

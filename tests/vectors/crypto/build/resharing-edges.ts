@@ -1,6 +1,6 @@
 import { DOMAIN, hash, nobleBackend, toHex, uint32, type CommitmentLists } from '#crypto';
 import { lockCommitmentOf, sealShareBox } from '../../../../crypto/grant/share-box.ts';
-import { bytesOf, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { hexAll } from '../operations/fields.ts';
 import { hexOf, plusOrder, type CaseList } from './case-list.ts';
 import { HOLDERS, nodeJson, NODES } from './grants.ts';

@@ -1,5 +1,5 @@
 import { dealSubShares, nobleBackend, openSubShares, toHex } from '#crypto';
-import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/cast.ts';
+import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';
 import { drawsOf, hexAll } from '../operations/fields.ts';
 import { CaseList, flipped, hexOf } from './case-list.ts';
 import { HOLDERS, nodeJson, NODES } from './grants.ts';

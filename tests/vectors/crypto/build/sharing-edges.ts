@@ -2,8 +2,8 @@ import { DOMAIN, emergencySecret, hash, nobleBackend, toHex, uint32, type Commit
 import { sealShareBox } from '../../../../crypto/grant/share-box.ts';
 import { frame } from '../../../../crypto/hash.ts';
 import { scalarToBytes } from '../../../../crypto/scalar.ts';
-import { bytesOf, deterministic } from '../../../unit/crypto/cast.ts';
-import { openingOf, sealedOf } from '../../../unit/crypto/sharing-forgery.ts';
+import { bytesOf, deterministic } from '../../../unit/crypto/fixtures.ts';
+import { openingOf, sealedOf } from '../../../unit/crypto/sharing/sharing-forgery.ts';
 import { hexAll } from '../operations/fields.ts';
 import { hexOf, plusOrder, type CaseList } from './case-list.ts';
 import { HOLDERS, ISSUER, ISSUER_JSON, nodeJson, NODES } from './grants.ts';

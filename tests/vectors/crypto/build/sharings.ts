@@ -17,8 +17,8 @@ import {
   type SharedSecret,
 } from '#crypto';
 import { maskOf, type Opening } from '../../../../crypto/sharing/deposit.ts';
-import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/cast.ts';
-import { openingOf } from '../../../unit/crypto/sharing-forgery.ts';
+import { bytesOf, CHAIN, deterministic } from '../../../unit/crypto/fixtures.ts';
+import { openingOf } from '../../../unit/crypto/sharing/sharing-forgery.ts';
 import { drawsOf, hexAll } from '../operations/fields.ts';
 import { CaseList, flipped, hexOf } from './case-list.ts';
 import { DELEGATE, HOLDERS, ISSUER, ISSUER_JSON, NODES, nodeJson } from './grants.ts';

@@ -1,6 +1,6 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { concatBytes, decode, DOMAIN, encode, kdf, toHex, utf8 } from '#crypto';
-import { bytesOf } from '../../../unit/crypto/cast.ts';
+import { bytesOf } from '../../../unit/crypto/fixtures.ts';
 import { type CaseList, hexOf } from './case-list.ts';
 
 export function addSearchEdges(list: CaseList): void {

@@ -1,3 +1,3 @@
 // expected: nothing
-export type { NodeStatus } from '#node/client';
+export type { NodeStatus } from '#client/sdk';
 export { view } from './view.ts';

@@ -1,0 +1,77 @@
+import { basename, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { AUDIT_FORMATS, countAudit, openSource, renderAudit } from './render.ts';
+import type { AuditFile, CountedAudit } from './render.ts';
+import { EXIT, numberOption, textOption, UsageError } from '../../command.ts';
+import type { CommandArgs, ExitCode } from '../../command.ts';
+import { writeWhole } from '../export/run.ts';
+import { showing } from '../../terminal/progress.ts';
+import type { LongWork } from '../../terminal/progress.ts';
+
+const HEIGHT_OPTION = { min: 0, max: 999_999_999 };
+const NEWLINE = 0x0a;
+
+/** Writes the lines of an audit, once all of it is verified. */
+export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<ExitCode> {
+  const { values, io } = args;
+  const out = textOption(values, 'out');
+  if (out !== undefined && existsSync(resolve(io.cwd, out)))
+    throw new Error(`${basename(out)} is there already, and is not overwritten`);
+  const { audit, pieces } = await rendering(file, args);
+  if (out === undefined) {
+    // No line of progress between those of the table.
+    for await (const piece of pieces({ signal: io.signal })) io.out(new TextDecoder().decode(piece));
+    return EXIT.ok;
+  }
+  try {
+    await showing(io, false, (work) =>
+      writeWhole(resolve(io.cwd, out), async (write) => {
+        for await (const piece of pieces(work)) write(piece);
+      }),
+    );
+  } catch (error) {
+    if (!(error instanceof UsageError)) io.err('Nothing was written; give the same command again.\n');
+    throw error;
+  }
+  io.out(wholeText(audit));
+  return EXIT.ok;
+}
+
+/** Whether an exported file is, byte for byte, what the audit proves. */
+export async function compareAudit(file: AuditFile, exported: string, args: CommandArgs): Promise<ExitCode> {
+  const { io } = args;
+  using given = openSource(resolve(io.cwd, exported));
+  const { audit, pieces } = await rendering(file, args);
+  let [at, line] = [0, 1];
+  const isSame = await showing(io, false, async (work) => {
+    for await (const piece of pieces(work)) {
+      const found = given.read(at, piece.length);
+      for (let i = 0; i < piece.length; i += 1) {
+        if (piece[i] !== found[i]) return false;
+        if (piece[i] === NEWLINE) line += 1;
+      }
+      at += piece.length;
+    }
+    return at === given.size;
+  });
+  if (isSame) io.out(`${exported}: holds. ${wholeText(audit)}`);
+  else
+    io.err(
+      `${exported}: does not hold (line ${line} is not what the audit proves for this range and format)\n`,
+    );
+  return isSame ? EXIT.ok : EXIT.error;
+}
+
+async function rendering(file: AuditFile, { values, io }: CommandArgs) {
+  const named = textOption(values, 'format') ?? 'ndjson';
+  const format = AUDIT_FORMATS.find((known) => known === named);
+  if (format === undefined) throw new UsageError(`--format takes one of ${AUDIT_FORMATS.join(', ')}`);
+  const from = numberOption(values, 'from', HEIGHT_OPTION);
+  const to = numberOption(values, 'to', HEIGHT_OPTION);
+  const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
+  const audit = await showing(io, false, (work) => countAudit(file, range, work));
+  return { audit, pieces: (work: LongWork) => renderAudit(file, audit, format, work) };
+}
+
+const wholeText = ({ count, total, from, to }: CountedAudit): string =>
+  `${count} of ${total} lines, blocks ${from} to ${to}, none left out\n`;

@@ -1,0 +1,135 @@
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
+import { toHex, utf8 } from '#crypto';
+import type { Backend } from '#crypto';
+import { chainIdOf, decodeGenesis } from '#consensus/ledger';
+import type { Grant } from '#consensus/ledger';
+import { auditStretches, auditTable, ClientError, heightsIn, linesIn, recordedBy } from '#client/sdk';
+import type { AuditFacts, AuditStretch, ByteSource, HeightRange } from '#client/sdk';
+import { auditEventsOf, bundleOf, consentOf, encodeResource } from '#client/clinical';
+import type { ExportEntry } from '#client/clinical';
+import { progressLine } from '../../terminal/progress.ts';
+import type { LongWork } from '../../terminal/progress.ts';
+
+export const AUDIT_FORMATS = ['ndjson', 'csv', 'fhir'] as const;
+export type AuditFormat = (typeof AUDIT_FORMATS)[number];
+
+/** An audit file, and what it is judged by. */
+export interface AuditFile {
+  readonly backend: Backend;
+  readonly genesis: Uint8Array;
+  readonly source: ByteSource;
+}
+
+/** What a whole file proves, and how many of its lines are in a range of blocks. */
+export interface CountedAudit extends AuditFacts, HeightRange {
+  readonly count: number;
+}
+
+/** A file that is read where it lies. */
+export function openSource(file: string): ByteSource & Disposable {
+  const handle = openSync(file, 'r');
+  return {
+    size: fstatSync(handle).size,
+    read(at, length) {
+      const bytes = new Uint8Array(length);
+      return bytes.subarray(0, readSync(handle, bytes, 0, length, at));
+    },
+    [Symbol.dispose]: () => closeSync(handle),
+  };
+}
+
+/** Verifies all of the file. @throws ClientError */
+export async function countAudit(
+  file: AuditFile,
+  range: Partial<HeightRange>,
+  work: LongWork = {},
+): Promise<CountedAudit> {
+  const stretches = stretchesOf(file, work, 'verified');
+  const wanted = { from: range.from ?? 0, to: range.to ?? Number.POSITIVE_INFINITY };
+  for (let count = 0; ;) {
+    const step = await stretches.next();
+    if (step.done === true) return { ...step.value, ...heightsIn(step.value, range), count };
+    count += linesIn(step.value, wanted).length;
+  }
+}
+
+/**
+ * The lines that were counted, in one of the formats and piece by piece: the same audit and range always give the same bytes.
+ * The file is verified once more on the way, since nothing of it was kept.
+ */
+export async function* renderAudit(
+  file: AuditFile,
+  audit: CountedAudit,
+  format: AuditFormat,
+  work: LongWork = {},
+): AsyncGenerator<Uint8Array> {
+  async function* stretches(): AsyncGenerator<AuditStretch> {
+    const { patient, height } = yield* stretchesOf(file, work, 'written');
+    if (height !== audit.height || toHex(patient) !== toHex(audit.patient))
+      throw new ClientError('file-changed');
+  }
+  if (format === 'fhir') {
+    const chainId = toHex(chainIdOf(decodeGenesis(file.genesis)));
+    yield* bundleOf(entriesOf(stretches(), audit, chainId), { timeMs: audit.timeMs, repeats: 'adjacent' });
+    return;
+  }
+  const table = auditTable(format);
+  yield utf8(table.head(audit));
+  for await (const stretch of stretches()) yield utf8(table.rows(linesIn(stretch, audit)));
+}
+
+async function* stretchesOf(
+  { backend, genesis, source }: AuditFile,
+  { signal, show }: LongWork,
+  what: string,
+): AsyncGenerator<AuditStretch, AuditFacts> {
+  const stretches = auditStretches(backend, genesis, source);
+  for (let lines = 0; ;) {
+    const step = stretches.next();
+    if (step.done === true) return step.value;
+    yield step.value;
+    lines += step.value.lines.length;
+    show?.(() => progressLine(step.value.bytes, source.size, `${lines} lines ${what}`));
+    await setImmediate();
+    signal?.throwIfAborted();
+  }
+}
+
+/**
+ * An AuditEvent (IHE BALP) for every line of the range, and a Consent for every grant that one of them names, as it stood at the
+ * end of what the file proves.
+ */
+async function* entriesOf(
+  stretches: AsyncIterable<AuditStretch>,
+  audit: CountedAudit,
+  chainId: string,
+): AsyncGenerator<ExportEntry> {
+  const patient = toHex(audit.patient);
+  const named = new Set<string>();
+  for await (const stretch of stretches) {
+    for (const line of linesIn(stretch, audit)) {
+      if (line.grant !== null) named.add(toHex(line.grant));
+      for (const event of auditEventsOf({ ...line, recordedBy: recordedBy(line.kind) }, { patient, chainId }))
+        yield { bytes: encodeResource(event) };
+    }
+    for (const grant of stretch.grants)
+      if (named.has(toHex(grant.id))) yield consentEntry(grant, patient, audit.timeMs);
+  }
+}
+
+/** What a grant covers is sealed, so the Consent does not say it. */
+function consentEntry(grant: Grant, patient: string, timeMs: number): ExportEntry {
+  const facts = {
+    grant: toHex(grant.id),
+    patient,
+    delegate: toHex(grant.delegate),
+    issuer: toHex(grant.issuer),
+    categories: [],
+    months: [],
+    createdMs: grant.timeMs,
+    expiresAtMs: grant.expiresAtMs,
+    isRevoked: grant.revokedHeight !== null,
+  };
+  return { bytes: encodeResource(consentOf(facts, timeMs)) };
+}

@@ -1,0 +1,186 @@
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { toHex } from '#crypto';
+import type { Backend } from '#crypto';
+import { decodeBlock, hashHeader } from '#consensus';
+import { chainIdOf } from '#consensus/ledger';
+import type { Genesis } from '#consensus/ledger';
+import {
+  copyBlocks,
+  countBlocks,
+  digestOf,
+  lockDirectory,
+  openLedgerStore,
+  syncDirectoryNow,
+} from '#storage';
+import type { BlockCount } from '#storage';
+import { blockOptions, BLOCKS, DATABASES } from './create.ts';
+import type { BackupList } from './create.ts';
+import { checkChain } from '../check/chain.ts';
+import { progressLine } from '../../terminal/progress.ts';
+import type { LongWork } from '../../terminal/progress.ts';
+
+const RESTORE = 'restore-';
+/** As in a data directory. The ledger moves last: a node that has it has the rest. */
+const PARTS = [BLOCKS, dirname(DATABASES.accounts), dirname(DATABASES.ledger)];
+
+/** A backup, and what it is judged by. */
+export interface Trial {
+  readonly directory: string;
+  readonly list: BackupList;
+  readonly genesis: Genesis;
+  readonly backend: Backend;
+}
+
+export interface BackupFinding {
+  part: 'files' | 'chain' | 'ledger' | 'blocks' | 'state' | 'records';
+  state: 'ok' | 'failed';
+  text: string;
+}
+
+/**
+ * Puts a backup's databases into a directory of their own and looks at them there: files, chain, certificates and parents of a
+ * sample of blocks, the state root; then at every sealed block's hash. Nothing of the backup itself is changed.
+ * @param scratch where that directory is made; by default beside the backup, since temporary files often lie in memory
+ */
+export async function verifyBackup(
+  trial: Trial,
+  scratch: string | undefined,
+  work: LongWork = {},
+): Promise<BackupFinding[]> {
+  const { directory, list } = trial;
+  const name = `phr-verify-${nameOf(list)}`;
+  const place = scratch === undefined ? besideOrTemporary(directory, name) : join(scratch, name);
+  mkdirSync(place, { recursive: true, mode: 0o700 });
+  const release = lockDirectory(place);
+  try {
+    const findings = await tryDatabases(trial, place, work);
+    const found = await countBlocks(join(directory, BLOCKS), blockOptions(work, list.blocks.bytes));
+    return [...findings, blocksFinding(list, found, found.damaged)];
+  } finally {
+    release();
+    if (work.signal?.aborted !== true || !place.endsWith(name))
+      rmSync(place, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Copies a backup into the data directory, which the caller has locked, and verifies the copy. Only a whole one takes the place
+ * of what is there, with the pages of its state: the node starts at once. What was there is put aside, never overwritten; the
+ * journal stays, so that no vote is forgotten.
+ */
+export async function restoreBackup(
+  trial: Trial,
+  dataDir: string,
+  work: LongWork = {},
+): Promise<{ findings: BackupFinding[]; aside: string | null }> {
+  const { directory, list } = trial;
+  const name = `${RESTORE}${nameOf(list)}`;
+  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  for (const other of readdirSync(dataDir))
+    if (/^restore-[0-9a-f]{16}$/.test(other) && other !== name)
+      rmSync(join(dataDir, other), { recursive: true });
+  const place = join(dataDir, name);
+  const findings = await tryDatabases(trial, place, work);
+  if (isGood(findings)) {
+    const options = blockOptions(work, list.blocks.bytes);
+    findings.push(
+      blocksFinding(list, await copyBlocks(join(directory, BLOCKS), join(place, BLOCKS), options)),
+    );
+  }
+  const aside = isGood(findings) ? exchange(place, dataDir) : null;
+  rmSync(place, { recursive: true, force: true });
+  return { findings, aside };
+}
+
+const isGood = (findings: readonly BackupFinding[]): boolean => findings.every(({ state }) => state === 'ok');
+
+/** What was broken off is found again by it, and never taken for another backup. */
+const nameOf = ({ ledger, accounts }: BackupList): string =>
+  `${ledger.sha256.slice(0, 8)}${(accounts ?? ledger).sha256.slice(-8)}`;
+
+function besideOrTemporary(directory: string, name: string): string {
+  const place = join(dirname(directory), name);
+  try {
+    mkdirSync(place, { recursive: true, mode: 0o700 });
+    return place;
+  } catch {
+    // Backups are often kept where nobody writes.
+    return mkdtempSync(join(tmpdir(), 'phr-backup-'));
+  }
+}
+
+/** Gives where that lies which was there. */
+function exchange(place: string, dataDir: string): string | null {
+  const there = PARTS.filter((part) => existsSync(join(dataDir, part))).toReversed();
+  const aside = there.length === 0 ? null : join(dataDir, `before-restore-${Date.now()}`);
+  if (aside !== null) {
+    mkdirSync(aside, { mode: 0o700 });
+    for (const part of there) renameSync(join(dataDir, part), join(aside, part));
+    syncDirectoryNow(aside);
+  }
+  for (const part of PARTS)
+    if (existsSync(join(place, part))) renameSync(join(place, part), join(dataDir, part));
+  syncDirectoryNow(dataDir);
+  return aside;
+}
+
+async function tryDatabases(trial: Trial, place: string, work: LongWork): Promise<BackupFinding[]> {
+  const { list, genesis } = trial;
+  const isChain = list.chainId === toHex(chainIdOf(genesis));
+  const findings: BackupFinding[] = [
+    await copyFiles(trial, place, work),
+    {
+      part: 'chain',
+      state: isChain ? 'ok' : 'failed',
+      text: isChain ? genesis.name : 'the backup is of another network',
+    },
+  ];
+  return isGood(findings) ? [...findings, ...(await tryLedger(trial, place, work))] : findings;
+}
+
+async function copyFiles({ directory, list }: Trial, place: string, work: LongWork): Promise<BackupFinding> {
+  const { signal, show } = work;
+  for (const name of ['ledger', 'accounts'] as const) {
+    const [wanted, path] = [list[name], DATABASES[name]];
+    if (wanted === null) continue;
+    const [from, copy] = [join(directory, path), join(place, path)];
+    mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
+    // A copy has its name once it is whole.
+    const to = existsSync(copy) ? undefined : `${copy}.part`;
+    const onBytes = (bytes: number): void => show?.(() => progressLine(bytes, wanted.bytes, name));
+    const found = existsSync(from) ? await digestOf(from, { signal, onBytes, to }) : undefined;
+    if (found?.sha256 !== wanted.sha256)
+      return { part: 'files', state: 'failed', text: `${path} is not what was written` };
+    if (to !== undefined) renameSync(to, copy);
+    syncDirectoryNow(dirname(copy));
+  }
+  return { part: 'files', state: 'ok', text: 'as they were written' };
+}
+
+async function tryLedger(trial: Trial, place: string, work: LongWork): Promise<BackupFinding[]> {
+  const { list } = trial;
+  const store = openLedgerStore(dirname(join(place, DATABASES.ledger)));
+  try {
+    const head = store.head();
+    const header = head && decodeBlock(head.block).header;
+    if (header === undefined || head?.height !== list.height || toHex(hashHeader(header)) !== list.hash)
+      return [{ part: 'ledger', state: 'failed', text: 'it ends at another block than it says' }];
+    const isRoot = toHex(header.stateRoot) === list.stateRoot;
+    return [
+      { part: 'ledger', state: isRoot ? 'ok' : 'failed', text: `height ${head.height}` },
+      ...((await checkChain({ ...trial, store, head, pages: store.pages() }, work)) as BackupFinding[]),
+    ];
+  } finally {
+    store.close();
+  }
+}
+
+/** Damaged ones are not copied, so in a copy they are missing. */
+function blocksFinding({ blocks }: BackupList, { count, bytes }: BlockCount, damaged = 0): BackupFinding {
+  if (damaged === 0 && count === blocks.count && bytes === blocks.bytes)
+    return { part: 'records', state: 'ok', text: `${count} encrypted blocks, ${bytes} bytes` };
+  const text = `${count - damaged} of ${blocks.count} encrypted blocks are whole`;
+  return { part: 'records', state: 'failed', text };
+}

@@ -1,0 +1,129 @@
+import { bodyMatchesHeader, decodeBlock, decodeCertificate, hashHeader, verifyCertificate } from '#consensus';
+import { ValidatorHistory } from '#consensus/ledger';
+import type { Genesis, LedgerState } from '#consensus/ledger';
+import { equalBytes, toHex } from '#crypto';
+import type { Backend } from '#crypto';
+import { inSlices, readPast, setChanges, StateKeeper, systemClock } from '#node/runtime';
+import type { LedgerStore, StatePages, StoredBlock } from '#storage';
+import type { Finding } from './command.ts';
+import type { LongWork } from '../../terminal/progress.ts';
+
+/** How many blocks are checked: the first, the last and others evenly between. */
+export const BLOCKS_SAMPLED_MAX = 64;
+
+interface ChainCheck {
+  readonly backend: Backend;
+  readonly genesis: Genesis;
+  readonly store: LedgerStore;
+  readonly head: StoredBlock;
+  /** Empty, or as a check of the same ledger left them that was broken off. */
+  readonly pages: StatePages;
+}
+
+/**
+ * Two findings: every sampled block is whole, belongs to this chain, follows its parent, and has a certificate of a quorum; and
+ * the stored rows of the state have the root that the head's header names. For that the state is made from them once more, in
+ * pages: memory does not grow with it.
+ */
+export async function checkChain(
+  { backend, genesis, store, head, pages }: ChainCheck,
+  { signal, show }: LongWork,
+): Promise<Finding[]> {
+  const keeper = new StateKeeper({ store, pages, limits: { heldBytesMax: 0 } });
+  const pause = inSlices(systemClock);
+  let keys = 0;
+  for (const { height, rows } of keeper.storeAll()) {
+    keys += rows;
+    show?.(() => `state: block ${height} of ${head.height}, ${keys} keys written`);
+    await pause();
+    signal?.throwIfAborted();
+  }
+  const state = keeper.stored;
+  return [checkBlocks(backend, store, genesis, head.height, state), checkState(state, head)];
+}
+
+function checkBlocks(
+  backend: Backend,
+  store: LedgerStore,
+  genesis: Genesis,
+  height: number,
+  state: LedgerState,
+): Finding {
+  const past = readPast(store);
+  const isComing = (at: number): boolean => past !== undefined && at > past.done && at < past.all;
+  const heights = sampleHeights(height).filter((at) => !isComing(at));
+  const history = new ValidatorHistory(backend, genesis);
+  try {
+    const changes = setChanges(store, (key) => state.get(key), height);
+    for (const change of changes) history.follow(change);
+  } catch {
+    return { part: 'blocks', state: 'failed', text: 'a change of the members is not certified' };
+  }
+  for (const at of heights) {
+    const fault =
+      faultAt(backend, store, history, at) ?? (isComing(at - 1) ? undefined : parentFault(store, at));
+    if (fault !== undefined) return { part: 'blocks', state: 'failed', text: `height ${at}: ${fault}` };
+  }
+  return {
+    part: 'blocks',
+    state: 'ok',
+    text: `${heights.length} of ${height} checked: hash, parent, certificate${past ? '; older ones were still on their way from others' : ''}`,
+  };
+}
+
+function checkState({ root }: LedgerState, head: StoredBlock): Finding {
+  const expected = decodeBlock(head.block).header.stateRoot;
+  return equalBytes(expected, root)
+    ? { part: 'state', state: 'ok', text: `root ${toHex(root)}` }
+    : { part: 'state', state: 'failed', text: `root ${toHex(root)}, the head says ${toHex(expected)}` };
+}
+
+export function sampleHeights(height: number): number[] {
+  const count = Math.min(height, BLOCKS_SAMPLED_MAX);
+  const picked = Array.from({ length: count }, (_, index) =>
+    count === 1 ? height : 1 + Math.round((index * (height - 1)) / (count - 1)),
+  );
+  return [...new Set(picked)];
+}
+
+function faultAt(
+  backend: Backend,
+  store: LedgerStore,
+  history: ValidatorHistory,
+  height: number,
+): string | undefined {
+  const stored = store.blockAt(height);
+  if (stored === undefined) return 'the block is missing';
+  const { chainId } = history;
+  try {
+    const block = decodeBlock(stored.block);
+    const certificate = decodeCertificate(stored.certificate);
+    if (block.header.height !== height || !equalBytes(block.header.chainId, chainId))
+      return 'the block is of another chain';
+    if (!bodyMatchesHeader(block)) return 'the block does not match its header';
+    if (certificate.height !== height || !equalBytes(certificate.blockHash, hashHeader(block.header))) {
+      return 'the certificate is for another block';
+    }
+    if (!verifyCertificate(backend, certificate, chainId, history.setAt(height)))
+      return 'the certificate is not valid';
+  } catch {
+    return 'the block cannot be decoded';
+  }
+  return undefined;
+}
+
+function parentFault(store: LedgerStore, height: number): string | undefined {
+  const [stored, parent] = [store.blockAt(height), store.blockAt(height - 1)];
+  if (height === 1 || stored === undefined) return undefined;
+  if (parent === undefined) return 'the parent is missing';
+  try {
+    return equalBytes(
+      hashHeader(decodeBlock(parent.block).header),
+      decodeBlock(stored.block).header.parentHash,
+    )
+      ? undefined
+      : 'the parent is another block';
+  } catch {
+    return 'the parent cannot be decoded';
+  }
+}

@@ -1,0 +1,256 @@
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { deriveNodeKeys, equalBytes, toHex } from '#crypto';
+import type { Backend } from '#crypto';
+import { chainIdOf, decodeGenesis, verifyGenesis } from '#consensus/ledger';
+import type { Genesis, Institution } from '#consensus/ledger';
+import {
+  damageOf,
+  lockDirectory,
+  openJournal,
+  openLedgerStore,
+  openStatePages,
+  StorageError,
+} from '#storage';
+import type { LedgerStore, StoredBlock } from '#storage';
+import { dataLayout } from '#node/config';
+import type { Config } from '#node/config';
+import { lostParts, lostShareOfBlocks } from '#node/startup/data-loss-check.ts';
+import { checkChain } from './chain.ts';
+import { EXIT, flagOption, requiredOption } from '../../command.ts';
+import type { Command, ExitCode } from '../../command.ts';
+import { examineCertificate } from '../doctor/certificate.ts';
+import { LOST_TEXT, lostBlocksText } from './data-loss-messages.ts';
+import { showing } from '../../terminal/progress.ts';
+import type { LongWork } from '../../terminal/progress.ts';
+import { readNodeParts } from '../start.ts';
+
+/** Of the sealed blocks: fewer can have been on their way when the node stopped. */
+const LOST_SHARE_MAX = 0.05;
+const CHECK_PAGES = /^check-\d+\.pages$/;
+
+export interface Finding {
+  part:
+    | 'config'
+    | 'genesis'
+    | 'key'
+    | 'tls'
+    | 'lock'
+    | 'journal'
+    | 'ledger'
+    | 'blocks'
+    | 'state'
+    | 'accounts'
+    | 'records';
+  state: 'ok' | 'skipped' | 'failed';
+  text: string;
+}
+
+export const checkCommand: Command = {
+  name: 'check',
+  summary: "check a stopped node's configuration, key, journal and ledger",
+  usage: '--config <file> [--json]',
+  help: `
+Reads and never repairs. Checks that config, genesis and key belong together, that the certificate for TLS is good
+for a while, that no process holds the data
+directory, that the journal is whole, that the stored chain begins at the genesis and ends at a certified head, that
+a sample of blocks hashes and is certified, that the stored state has the root that the head names, and that accounts
+and sealed records are there. Whatever is gone or damaged is named with what is safe and what to do. The state is
+made once more beside the ledger; a check that was broken off goes on.
+
+Exit codes: 0 all is well, 1 something is damaged or does not fit, 3 the node runs, so its files were left alone, or
+the certificate needs a look.
+
+  --config <file>   the node's configuration
+  --json            the findings as one line of JSON`,
+  options: { config: { type: 'string' }, json: { type: 'boolean' } },
+  positionals: { min: 0, max: 0 },
+  async run({ values, io }) {
+    const { createNativeBackend } = await import('#crypto/native');
+    const [file, backend] = [resolve(io.cwd, requiredOption(values, 'config')), await createNativeBackend()];
+    const findings = await showing(io, flagOption(values, 'json'), (work) => checkNode(file, backend, work));
+    if (flagOption(values, 'json')) io.out(`${JSON.stringify(findings)}\n`);
+    else
+      for (const { part, state, text } of findings) io.out(`${state.padEnd(8)} ${part.padEnd(8)} ${text}\n`);
+    return verdictOf(findings);
+  },
+};
+
+export function verdictOf(findings: readonly Finding[]): ExitCode {
+  // A node runs without browsers too, and it takes a renewed certificate while it runs.
+  if (findings.some(({ part, state }) => state === 'failed' && part !== 'tls')) return EXIT.error;
+  return findings.some(({ state }) => state !== 'ok') ? EXIT.degraded : EXIT.ok;
+}
+
+/** @throws ConfigError, NodeKeyError, LedgerError when there is nothing to check */
+export async function checkNode(
+  configFile: string,
+  backend: Backend,
+  work: LongWork = {},
+): Promise<Finding[]> {
+  const { config, genesis: genesisBytes, nodeRoot } = readNodeParts(configFile);
+  const genesis = decodeGenesis(genesisBytes);
+  verifyGenesis(backend, genesis);
+  const findings: Finding[] = [
+    { part: 'config', state: 'ok', text: configFile },
+    { part: 'genesis', state: 'ok', text: `${genesis.name}, chain ${toHex(chainIdOf(genesis))}` },
+    await checkKey(backend, config, genesis, nodeRoot),
+    ...examineCertificate(config).map(({ state, text, mend }): Finding => {
+      return { part: 'tls', state, text: mend === undefined ? text : `${text}. ${mend}` };
+    }),
+  ];
+  const layout = dataLayout(config.dataDir);
+  if (!existsSync(layout.lock)) {
+    return [...findings, { part: 'lock', state: 'ok', text: 'the node has not run yet: no data directory' }];
+  }
+  let release: () => void;
+  try {
+    release = lockDirectory(layout.lock);
+  } catch (error) {
+    if (!(error instanceof StorageError) || error.code !== 'directory-locked') throw error;
+    const pid = String(error.facts['pid']);
+    return [
+      ...findings,
+      { part: 'lock', state: 'skipped', text: `the node runs as pid ${pid}: its files were left alone` },
+    ];
+  }
+  try {
+    findings.push({ part: 'lock', state: 'ok', text: 'no process holds the data directory' });
+    findings.push(...(await checkFiles(backend, config.dataDir, genesis, work)));
+  } finally {
+    release();
+  }
+  return findings;
+}
+
+/** Where a part is gone, its own check would find nothing wrong with nothing. */
+async function checkFiles(
+  backend: Backend,
+  dataDir: string,
+  genesis: Genesis,
+  work: LongWork,
+): Promise<Finding[]> {
+  const layout = dataLayout(dataDir);
+  const ledger = existsSync(join(layout.ledger, 'ledger.sqlite'))
+    ? await checkLedger(backend, layout.ledger, genesis, work)
+    : [{ part: 'ledger', state: 'ok', text: 'empty' } as const];
+  const isReadable = ledger.every(({ part, state }) => part !== 'ledger' || state === 'ok');
+  const lost = isReadable ? lostParts(dataDir) : [];
+  const gone = lost.map((part): Finding => {
+    return { part: part === 'blocks' ? 'records' : part, state: 'failed', text: LOST_TEXT[part] };
+  });
+  const share = isReadable && !lost.includes('blocks') ? lostShareOfBlocks(dataDir) : 0;
+  if (share > LOST_SHARE_MAX) {
+    const text = lostBlocksText(`some ${Math.ceil(share * 100)} % of the sealed records`);
+    gone.push({ part: 'records', state: 'failed', text });
+  }
+  const found = [await checkJournal(layout.journal), ...ledger, checkAccounts(layout.accounts)];
+  return [...found.filter(({ part }) => !gone.some((one) => one.part === part)), ...gone];
+}
+
+function checkAccounts(file: string): Finding {
+  if (!existsSync(file)) return { part: 'accounts', state: 'ok', text: 'none yet' };
+  const damage = damageOf(file);
+  return damage === undefined
+    ? { part: 'accounts', state: 'ok', text: 'whole' }
+    : {
+        part: 'accounts',
+        state: 'failed',
+        text:
+          `damaged (${damage}). Start the node: it puts them aside, and the others give back the sealed copies that they keep. ` +
+          'Records and recovery codes are safe.',
+      };
+}
+
+/** Whether the key is that of an institution of the genesis, under the configured name. */
+export async function checkKey(
+  backend: Backend,
+  config: Config,
+  genesis: Genesis,
+  root: Uint8Array,
+): Promise<Finding> {
+  const keys = deriveNodeKeys(backend, root);
+  const self = genesis.institutions.find((institution) => equalBytes(institution.id, keys.id));
+  if (self === undefined) {
+    // One that joined later is on the ledger, not in the genesis.
+    return config.peers.length > 0
+      ? { part: 'key', state: 'ok', text: `node ${toHex(keys.id)}, which joins a running network` }
+      : { part: 'key', state: 'failed', text: 'the genesis has no institution with this key' };
+  }
+  const { peerIdOf } = await import('#node/network');
+  if ((await peerIdOf(keys.peerSeed)) !== self.peerId) {
+    return { part: 'key', state: 'failed', text: `the genesis gives ${self.name} another peer id` };
+  }
+  return nameFinding(config, self);
+}
+
+function nameFinding(config: Config, self: Institution): Finding {
+  return self.name === config.name
+    ? { part: 'key', state: 'ok', text: `${self.name}, node ${toHex(self.id)}` }
+    : {
+        part: 'key',
+        state: 'failed',
+        text: `the key is that of ${self.name}, the configuration that of ${config.name}`,
+      };
+}
+
+async function checkJournal(directory: string): Promise<Finding> {
+  if (!existsSync(directory)) return { part: 'journal', state: 'ok', text: 'empty' };
+  try {
+    const journal = openJournal(directory);
+    try {
+      let records = 0;
+      for (const _ of journal.replay()) records += 1;
+      return { part: 'journal', state: 'ok', text: `${records} records, ${journal.bytes} bytes` };
+    } finally {
+      await journal.close();
+    }
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    return { part: 'journal', state: 'failed', text: `${error.code}: ${error.message}` };
+  }
+}
+
+async function checkLedger(
+  backend: Backend,
+  directory: string,
+  genesis: Genesis,
+  work: LongWork,
+): Promise<Finding[]> {
+  if (!existsSync(directory)) return [{ part: 'ledger', state: 'ok', text: 'empty' }];
+  try {
+    const store = openLedgerStore(directory);
+    try {
+      const head = store.head();
+      if (head === undefined) return [{ part: 'ledger', state: 'ok', text: 'no block yet' }];
+      return [
+        { part: 'ledger', state: 'ok', text: `height ${head.height}` },
+        ...(await checkBeside(directory, { backend, genesis, store, head }, work)),
+      ];
+    } finally {
+      store.close();
+    }
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    return [{ part: 'ledger', state: 'failed', text: `${error.code}: ${error.message}` }];
+  }
+}
+
+/** Not among the temporary files: these are often in memory, and a state may have many gigabytes. */
+async function checkBeside(
+  directory: string,
+  init: { backend: Backend; genesis: Genesis; store: LedgerStore; head: StoredBlock },
+  work: LongWork,
+): Promise<Finding[]> {
+  const name = `check-${init.head.height}.pages`;
+  // A node that has run since is checked from its beginning.
+  for (const other of readdirSync(directory))
+    if (CHECK_PAGES.test(other) && other !== name) rmSync(join(directory, other));
+  const pages = openStatePages(directory, name);
+  try {
+    return await checkChain({ ...init, pages }, work);
+  } finally {
+    pages.close();
+    if (work.signal?.aborted !== true) rmSync(join(directory, name));
+  }
+}

@@ -1,0 +1,122 @@
+import { existsSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { decodeBlock } from '#consensus';
+import type { LedgerState } from '#consensus/ledger';
+import { equalBytes } from '#crypto';
+import { inSlices, StateKeeper, systemClock } from '#node/runtime';
+import {
+  COMPACTED_FILE,
+  compactDatabase,
+  DATABASE_FILE,
+  openLedgerStore,
+  openStatePages,
+  PAGES_FILE,
+  StorageError,
+  syncDirectoryNow,
+} from '#storage';
+import type { LedgerStore, StateRow } from '#storage';
+import { progressLine } from '../terminal/progress.ts';
+import type { LongWork } from '../terminal/progress.ts';
+
+const COMPACTED_PAGES = /^compacted-\d+\.pages$/;
+/** The rows come in order, so nothing is gained by more at a time, and each takes ten times its bytes in memory. */
+const STATE_STEP_BYTES = 2 * 1024 * 1024;
+
+/** Bytes of a part of the ledger. */
+export interface Compacted {
+  readonly part: 'state' | 'database';
+  readonly before: number;
+  readonly after: number;
+}
+
+const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+
+/** Of the files that are written anew. */
+export const ledgerSizes = (directory: string): Record<Compacted['part'], number> => ({
+  state: sizeOf(join(directory, PAGES_FILE)),
+  database: sizeOf(join(directory, DATABASE_FILE)) + sizeOf(join(directory, `${DATABASE_FILE}-wal`)),
+});
+
+/** Of copies that a run left which was broken off. */
+export const begunBytes = (directory: string): number =>
+  readdirSync(directory)
+    .filter((name) => name === COMPACTED_FILE || COMPACTED_PAGES.test(name))
+    .reduce((sum, name) => sum + sizeOf(join(directory, name)), 0);
+
+/**
+ * Gives back the dead space of a ledger whose data directory the caller has locked. Each file is written anew beside itself and
+ * takes its place when it is whole: a kill loses nothing, and the next run goes on.
+ * @param stepBytes what becomes durable at a time
+ * @throws StorageError
+ */
+export async function compactLedger(
+  directory: string,
+  work: LongWork = {},
+  stepBytes?: number,
+): Promise<Compacted[]> {
+  const before = ledgerSizes(directory);
+  // The database comes last, and whoever opens the ledger drops its copy.
+  if (!existsSync(join(directory, COMPACTED_FILE))) await compactPages(directory, work, stepBytes);
+  const pause = inSlices(systemClock);
+  for (const { bytes, total } of compactDatabase(directory, stepBytes)) {
+    work.show?.(() => progressLine(bytes, total, 'database'));
+    await pause();
+    work.signal?.throwIfAborted();
+  }
+  const after = ledgerSizes(directory);
+  return (['state', 'database'] as const).map((part) => ({ part, before: before[part], after: after[part] }));
+}
+
+/** The file of pages is as large as the state has ever been; what is made from the present keys alone is not. */
+async function compactPages(directory: string, work: LongWork, stepBytes?: number): Promise<void> {
+  const store = openLedgerStore(directory);
+  const name = `compacted-${store.head()?.height ?? 0}.pages`;
+  const [copy, file] = [join(directory, name), join(directory, PAGES_FILE)];
+  try {
+    for (const other of readdirSync(directory))
+      if (COMPACTED_PAGES.test(other) && other !== name) rmSync(join(directory, other));
+    await copyState(store, { directory, name, stepBytes }, work);
+  } catch (error) {
+    if (work.signal?.aborted !== true) rmSync(copy, { force: true });
+    throw error;
+  } finally {
+    store.close();
+  }
+  if (existsSync(copy) && sizeOf(copy) < sizeOf(file)) renameSync(copy, file);
+  else rmSync(copy, { force: true });
+  syncDirectoryNow(directory);
+}
+
+async function copyState(
+  store: LedgerStore,
+  { directory, name, stepBytes }: { directory: string; name: string; stepBytes: number | undefined },
+  { signal, show }: LongWork,
+): Promise<void> {
+  const head = store.head();
+  if (head === undefined) return;
+  const { stateRoot } = decodeBlock(head.block).header;
+  const limits = { heldBytesMax: 0, sortedBytesMax: stepBytes ?? STATE_STEP_BYTES };
+  show?.(() => 'state: reading the newest blocks');
+  const state = new StateKeeper({ store, limits: { heldBytesMax: 0 } }).open(stateRoot);
+  const pages = openStatePages(directory, name);
+  try {
+    const keeper = new StateKeeper({ store, pages, limits });
+    const pause = inSlices(systemClock);
+    for (const _ of keeper.storeRows(entriesAfter(state, keeper.stored.lastKey()), head.height)) {
+      // Keys are hashes: the first bytes of the last one say how far it is.
+      const share = Buffer.from(keeper.stored.lastKey() ?? [0, 0]).readUInt16BE() / 0x1_0000;
+      const bytes = sizeOf(join(directory, name));
+      show?.(() => progressLine(bytes, share === 0 ? undefined : bytes / share, 'state'));
+      await pause();
+      signal?.throwIfAborted();
+    }
+    if (!equalBytes(keeper.stored.root, stateRoot))
+      throw new StorageError('read-failed', { facts: { height: head.height } });
+  } finally {
+    pages.close();
+  }
+}
+
+function* entriesAfter(state: LedgerState, last: Uint8Array | undefined): Generator<StateRow> {
+  for (const row of state.entries()) if (last === undefined || Buffer.compare(row[0], last) > 0) yield row;
+}

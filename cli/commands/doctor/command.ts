@@ -1,0 +1,64 @@
+import { resolve } from 'node:path';
+import type { Backend } from '#crypto';
+import { EXIT, flagOption, requiredOption } from '../../command.ts';
+import type { Command, ExitCode } from '../../command.ts';
+import { examineCertificate } from './certificate.ts';
+import { examineFiles } from './files.ts';
+import { examineMembers } from './peers.ts';
+import { examineRunning } from './running-node.ts';
+import type { Symptom } from './diagnostic.ts';
+
+/** Without these no node starts. */
+const NEEDED: ReadonlySet<Symptom['part']> = new Set(['config', 'genesis', 'key']);
+
+export const doctorCommand: Command = {
+  name: 'doctor',
+  summary: "find what is wrong with a node's surroundings, and how to mend it",
+  usage: '--config <file> [--json]',
+  help: `
+Looks at files and their rights, disk, ports, the names under which the pages are reached, the other members, the
+clock, release and rules, whether the node runs or not. Changes nothing, and contacts only addresses that the
+configuration and the genesis name. Run it as the node's user.
+
+Exit codes: 0 all is well, 1 the node cannot start like this, 3 something else is wrong, 4 the node does not answer.
+
+  --config <file>   the node's configuration
+  --json            the points as one line of JSON`,
+  options: { config: { type: 'string' }, json: { type: 'boolean' } },
+  positionals: { min: 0, max: 0 },
+  async run({ values, io }) {
+    const { createNativeBackend } = await import('#crypto/native');
+    const configFile = resolve(io.cwd, requiredOption(values, 'config'));
+    const symptoms = await examineNode(configFile, await createNativeBackend());
+    io.out(flagOption(values, 'json') ? `${JSON.stringify(symptoms)}\n` : symptoms.map(lineOf).join(''));
+    return verdictOf(symptoms);
+  },
+};
+
+async function examineNode(configFile: string, backend: Backend): Promise<Symptom[]> {
+  const { symptoms, config, genesis, self } = await examineFiles(configFile, backend);
+  if (config === undefined) return symptoms;
+  // Node's part for HTTP takes a third of the time in which every other command has begun.
+  const { examineApi, examinePages, examinePorts } = await import('./endpoints.ts');
+  const { symptom, status } = await examineApi(config, self);
+  const around = await Promise.all([
+    examinePorts(config, status !== undefined),
+    status === undefined ? [] : examinePages(config, status.node),
+    examineMembers(config, genesis, self, status),
+    status === undefined ? [] : examineRunning(status),
+  ]);
+  return [...symptoms, symptom, ...examineCertificate(config), ...around.flat()];
+}
+
+function lineOf({ part, state, text, safe, mend }: Symptom): string {
+  const more = [safe, mend].filter((sentence) => sentence !== undefined);
+  const end = more.length === 0 ? '' : `. ${more.join(' ')}`;
+  return `${state.padEnd(8)} ${part.padEnd(8)} ${text}${end}\n`;
+}
+
+function verdictOf(symptoms: readonly Symptom[]): ExitCode {
+  const failed = symptoms.filter(({ state }) => state === 'failed').map(({ part }) => part);
+  if (failed.some((part) => NEEDED.has(part))) return EXIT.error;
+  if (failed.includes('api')) return EXIT.unavailable;
+  return failed.length > 0 ? EXIT.degraded : EXIT.ok;
+}

@@ -1,0 +1,190 @@
+import { request as httpRequest } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { createServer } from 'node:net';
+import { API_PREFIX } from '#client/sdk';
+import type { NodeStatus } from '#client/sdk';
+import { holderOf } from '#storage';
+import { parseListenAddress } from '#node/config';
+import type { Config } from '#node/config';
+import { apiUrlOf, readStatus } from '../../fetch-status.ts';
+import { fine } from './diagnostic.ts';
+import type { Symptom } from './diagnostic.ts';
+
+const ANSWER_TIMEOUT_MS = 5_000;
+const ANSWER_BYTES_MAX = 64 * 1024;
+const NOTHING_LOST = 'Nothing is lost.';
+
+/** The status of the node, if what answers on the API's port is the one of this key. */
+export async function examineApi(
+  config: Config,
+  self: string | undefined,
+): Promise<{ symptom: Symptom; status?: NodeStatus }> {
+  const { port } = config.api;
+  const answer = await readStatus(apiUrlOf(config), ANSWER_TIMEOUT_MS);
+  const holder = holderOf(config.dataDir);
+  if (!answer.ok && holder !== undefined)
+    return {
+      symptom: {
+        part: 'api',
+        state: 'failed',
+        text: `the node runs as process ${holder}, and does not answer on port ${port} (${answer.reason})`,
+        safe: NOTHING_LOST,
+        mend: 'Wait a minute if it has just started. If the configuration was changed since, start it again; else see its log.',
+      },
+    };
+  if (!answer.ok)
+    return {
+      symptom: {
+        part: 'api',
+        state: 'failed',
+        text: `no node answers on port ${port} (${answer.reason})`,
+        safe: NOTHING_LOST,
+        mend: 'Start it once the other points are well. If it ends again, the last line of its log says why.',
+      },
+    };
+  const { status } = answer;
+  if (status.node === self) return { symptom: fine('api', `the node answers on port ${port}`), status };
+  return {
+    symptom: {
+      part: 'api',
+      state: 'failed',
+      text: `another node answers on port ${port}: ${status.name}`,
+      safe: NOTHING_LOST,
+      mend: 'Give each node of this machine ports of its own.',
+    },
+  };
+}
+
+/** Each port that the node needs: its own already, or free. */
+export async function examinePorts(config: Config, isRunning: boolean): Promise<Symptom[]> {
+  const wanted = [
+    ...config.listen.map(parseListenAddress).filter((address) => address !== undefined),
+    config.api,
+    ...(config.monitor === undefined ? [] : [config.monitor]),
+    ...(config.api.tls === undefined ? [] : [config.api.tls]),
+  ];
+  if (isRunning) return [fine('ports', `${wanted.map(({ port }) => port).join(', ')} held by this node`)];
+  if (holderOf(config.dataDir) !== undefined)
+    return [{ part: 'ports', state: 'skipped', text: 'a node runs already, and has its ports' }];
+  return Promise.all(
+    wanted.map(async ({ host, port }): Promise<Symptom> => {
+      const code = await bindFault(host, port);
+      if (code === undefined) return fine('ports', `${port} is free`);
+      const [text, mend] = PORT_FAULTS[code] ?? [
+        `cannot be listened on (${code})`,
+        'Choose another port or address.',
+      ];
+      return {
+        part: 'ports',
+        state: 'failed',
+        text: `${host} port ${port} ${text}`,
+        safe: NOTHING_LOST,
+        mend,
+      };
+    }),
+  );
+}
+
+const PORT_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]>> = {
+  EADDRINUSE: [
+    'is taken',
+    '"ss -ltnp" names the program. End it, or choose another port; a node that is just starting holds it too.',
+  ],
+  EADDRNOTAVAIL: [
+    'is no address of this machine',
+    'Listen on 0.0.0.0 or on an address that "ip address" shows.',
+  ],
+  EACCES: ['is for the administrator of the machine only', 'Choose a port above 1023.'],
+};
+
+function bindFault(host: string, port: number): Promise<string | undefined> {
+  return new Promise((done) => {
+    const server = createServer();
+    server.once('error', (error: NodeJS.ErrnoException) => done(error.code ?? 'unknown'));
+    server.listen({ host, port, exclusive: true }, () => server.close(() => done(undefined)));
+  });
+}
+
+/** Whether people reach this very node under the names that they type. */
+export async function examinePages(config: Config, self: string): Promise<Symptom[]> {
+  const { port, publicOrigin, behindProxy } = config.api;
+  const own = `${config.name}.localhost:${port}`;
+  const local = namedSymptom(`http://${own}`, await nodeUnder(new URL(apiUrlOf(config)), own), self);
+  if (publicOrigin !== undefined) {
+    const origin = new URL(publicOrigin);
+    return [local, namedSymptom(publicOrigin, await nodeUnder(origin, origin.host), self)];
+  }
+  if (!behindProxy) return [local];
+  return [
+    local,
+    {
+      part: 'pages',
+      state: 'failed',
+      text: 'a proxy is in front, and the node does not know the name that it serves',
+      safe: NOTHING_LOST,
+      mend: 'Set api.publicOrigin to https://<that name>; until then browsers get 421.',
+    },
+  ];
+}
+
+function namedSymptom(name: string, found: string, self: string): Symptom {
+  if (found === self) return fine('pages', `${name} leads to this node`);
+  const [text, mend] = /^[0-9a-f]{64}$/.test(found)
+    ? ['leads to another node', 'Let the proxy pass requests on to the port of this one.']
+    : (PAGE_FAULTS[found] ?? [`does not lead to this node (${found})`, 'Look at the proxy and its log.']);
+  return { part: 'pages', state: 'failed', text: `${name} ${text}`, safe: NOTHING_LOST, mend };
+}
+
+const CERTIFICATE = [
+  'has a certificate that programs do not trust',
+  'Serve the whole chain of a public authority; for one of your own set NODE_EXTRA_CA_CERTS.',
+] as const;
+const PAGE_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]>> = {
+  '421': [
+    'is refused by the node (421)',
+    'The proxy must pass on the name that was asked for: the header Host.',
+  ],
+  '502': [
+    'reaches the proxy, but not the node (502)',
+    'Let the proxy pass requests on to the port of the API.',
+  ],
+  ENOTFOUND: ['does not resolve', 'Enter the name into your DNS.'],
+  ECONNREFUSED: ['is refused: nothing listens there', 'Start the proxy, or let the name lead to it.'],
+  CERT_HAS_EXPIRED: ['has a certificate that has expired', 'Renew it; a proxy has to load it again.'],
+  ERR_TLS_CERT_ALTNAME_INVALID: ['has a certificate for another name', 'Get one for this name.'],
+  DEPTH_ZERO_SELF_SIGNED_CERT: CERTIFICATE,
+  SELF_SIGNED_CERT_IN_CHAIN: CERTIFICATE,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: CERTIFICATE,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: CERTIFICATE,
+};
+
+/** Id of the node that answers for a name, else the status or the code of what went wrong. */
+function nodeUnder(origin: URL, host: string): Promise<string> {
+  const request = origin.protocol === 'https:' ? httpsRequest : httpRequest;
+  return new Promise((done) => {
+    const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
+    const asked = request(
+      new URL(`${API_PREFIX}/status`, origin),
+      { headers: { host }, signal },
+      (answer) => {
+        let text = '';
+        answer.setEncoding('utf8');
+        answer.on('data', (part: string) => {
+          text += part;
+          if (text.length > ANSWER_BYTES_MAX) asked.destroy(new Error('too long'));
+        });
+        answer.once('error', () => done('no whole answer'));
+        answer.once('end', () => done(answer.statusCode === 200 ? nodeIn(text) : String(answer.statusCode)));
+      },
+    );
+    asked.once('error', (error: NodeJS.ErrnoException) =>
+      done(signal.aborted ? 'timeout' : (error.code ?? 'failed')),
+    );
+    asked.end();
+  });
+}
+
+function nodeIn(text: string): string {
+  const id = /"node":"([0-9a-f]{64})"/.exec(text)?.[1];
+  return id ?? 'something else answers';
+}

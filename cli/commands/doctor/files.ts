@@ -1,0 +1,147 @@
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import type { Stats } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Backend } from '#crypto';
+import { chainIdOf, decodeGenesis, verifyGenesis } from '#consensus/ledger';
+import type { Genesis } from '#consensus/ledger';
+import { deriveNodeKeys, toHex } from '#crypto';
+import { DISK_RESERVE_BYTES, DiskSpace } from '#storage';
+import { loadConfig, requireSameNetworkKind } from '#node/config';
+import type { Config } from '#node/config';
+import { checkKey } from '../check/command.ts';
+import { isDevnetGenesis, readGenesisFile } from '../../membership/genesis-file.ts';
+import { readNodeKeyFile } from '#node/node-key.ts';
+import { fine, symptomOf } from './diagnostic.ts';
+import type { Symptom } from './diagnostic.ts';
+
+/** What the files of a node say; a part that cannot be read is left out. */
+interface FileExam {
+  symptoms: Symptom[];
+  config?: Config;
+  genesis?: Genesis;
+  /** Id of the node, in hex. */
+  self?: string;
+}
+
+export async function examineFiles(configFile: string, backend: Backend): Promise<FileExam> {
+  const symptoms: Symptom[] = [];
+  const attempt = <T>(part: Symptom['part'], read: () => T): T | undefined => {
+    try {
+      return read();
+    } catch (error) {
+      symptoms.push(symptomOf(part, error));
+      return undefined;
+    }
+  };
+  const config = attempt('config', () => loadConfig(configFile));
+  if (config === undefined) return { symptoms };
+  symptoms.push(fine('config', configFile));
+  const genesis = attempt('genesis', () => {
+    const decoded = decodeGenesis(readGenesisFile(config.genesisFile));
+    verifyGenesis(backend, decoded);
+    symptoms.push(fine('genesis', `${decoded.name}, chain ${toHex(chainIdOf(decoded))}`));
+    return decoded;
+  });
+  const key = attempt('key', () => readNodeKeyFile(config.nodeKeyFile));
+  if (key !== undefined && genesis !== undefined) {
+    const isSameKind = attempt('key', () => {
+      requireSameNetworkKind(config, { genesis: isDevnetGenesis(genesis), nodeKey: key.devnet });
+      return true;
+    });
+    if (isSameKind) symptoms.push(await keySymptom(backend, config, genesis, key.root));
+  }
+  if (key !== undefined && genesis === undefined) symptoms.push(fine('key', 'readable by its owner only'));
+  symptoms.push(rightsSymptom(configFile, config), await diskSymptom(config));
+  return {
+    symptoms,
+    config,
+    ...(genesis && { genesis }),
+    ...(key && { self: toHex(deriveNodeKeys(backend, key.root).id) }),
+  };
+}
+
+async function keySymptom(
+  backend: Backend,
+  config: Config,
+  genesis: Genesis,
+  root: Uint8Array,
+): Promise<Symptom> {
+  const { state, text } = await checkKey(backend, config, genesis, root);
+  if (state !== 'failed') return fine('key', text);
+  return {
+    part: 'key',
+    state,
+    text,
+    safe: 'A node with a key that does not belong starts nothing and signs nothing.',
+    mend:
+      'Put key, configuration and genesis of one institution side by side; one that joins a running network names ' +
+      'its members as "peers" in the configuration.',
+  };
+}
+
+/**
+ * A node that was once started as root leaves files that its own user cannot write, and whoever can write the
+ * configuration decides where the node looks for its key.
+ */
+function rightsSymptom(configFile: string, config: Config): Symptom {
+  if (process.platform === 'win32')
+    return { part: 'rights', state: 'skipped', text: 'not looked at on Windows' };
+  const owner = statSync(existsSync(config.nodeKeyFile) ? config.nodeKeyFile : configFile).uid;
+  const foreign = filesBelow(config.dataDir).find((file) => (statOf(file)?.uid ?? owner) !== owner);
+  if (foreign !== undefined)
+    return {
+      part: 'rights',
+      state: 'failed',
+      text: `${foreign} belongs to another user than the node's key`,
+      safe: 'What is in the files is whole.',
+      mend: `Stop the node, then "sudo chown -R --reference=${config.nodeKeyFile} ${config.dataDir}".`,
+    };
+  const open = [configFile, config.genesisFile].find(
+    (file) => existsSync(file) && (statSync(file).mode & 0o002) !== 0,
+  );
+  if (open !== undefined)
+    return {
+      part: 'rights',
+      state: 'failed',
+      text: `other users of this machine can change ${open}`,
+      safe: 'The key is readable by its owner only.',
+      mend: `See that it is as you wrote it, then "chmod o-w ${open}".`,
+    };
+  return fine('rights', 'the files belong to one user, and nobody else can change them');
+}
+
+/** A node that runs takes files away while they are looked at. */
+const statOf = (file: string): Stats | undefined => statSync(file, { throwIfNoEntry: false });
+
+/** The data directory, its parts, and the files in them. */
+function filesBelow(directory: string, depth = 2): string[] {
+  const stat = statOf(directory);
+  if (stat === undefined) return [];
+  if (depth === 0 || !stat.isDirectory()) return [directory];
+  try {
+    return [
+      directory,
+      ...readdirSync(directory).flatMap((name) => filesBelow(join(directory, name), depth - 1)),
+    ];
+  } catch {
+    // Closed to whoever asks: its owner says enough.
+    return [directory];
+  }
+}
+
+async function diskSymptom({ dataDir }: Config): Promise<Symptom> {
+  let directory = dataDir;
+  while (!existsSync(directory)) directory = dirname(directory);
+  const freeBytes = await new DiskSpace(directory).freeBytes();
+  const text = `${gigabytes(freeBytes)} free for ${dataDir}, at least ${gigabytes(DISK_RESERVE_BYTES)} needed`;
+  if (freeBytes >= DISK_RESERVE_BYTES) return fine('disk', text);
+  return {
+    part: 'disk',
+    state: 'failed',
+    text,
+    safe: 'What was agreed is kept; the node takes no uploads until there is room.',
+    mend: 'Make room or enlarge the volume. Delete nothing in the data directory.',
+  };
+}
+
+const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`;

@@ -1,0 +1,73 @@
+import type { NodeStatus } from '#client/sdk';
+import { nodeVersion } from '#node/version.ts';
+import { conditionText, exitCodeOf } from '../status.ts';
+import { fine } from './diagnostic.ts';
+import type { Symptom } from './diagnostic.ts';
+
+/** What only a running node knows: the network, the clocks of the others, releases and rules. */
+export async function examineRunning(status: NodeStatus): Promise<Symptom[]> {
+  const { CLOCK_OFFSET_MS_MAX } = await import('#node/runtime');
+  return [
+    networkSymptom(status),
+    clockSymptom(status, CLOCK_OFFSET_MS_MAX),
+    releaseSymptom(status),
+    rulesSymptom(status),
+  ];
+}
+
+function networkSymptom(status: NodeStatus): Symptom {
+  const text = conditionText(status);
+  if (exitCodeOf(status) === 0) return fine('network', text);
+  const isAlone = status.condition === 'stopped' && status.reachable < status.quorum;
+  return {
+    part: 'network',
+    state: 'failed',
+    text,
+    safe: 'What was agreed stays agreed.',
+    mend: isAlone
+      ? 'It goes on by itself once enough of the members that are away are back: call their operators.'
+      : status.condition === 'syncing'
+        ? 'Wait: the node fetches what it missed, and votes again when it is past what it may have signed.'
+        : '"phr status" says more.',
+  };
+}
+
+function clockSymptom({ othersAheadMs, validators }: NodeStatus, offsetMsMax: number): Symptom {
+  const heard = validators.filter(({ connected, self }) => connected && !self).length;
+  if (othersAheadMs === undefined || heard < 2)
+    return { part: 'clock', state: 'skipped', text: 'two others must be connected to compare clocks' };
+  const text = `${Math.abs(othersAheadMs) / 1000} s ${othersAheadMs > 0 ? 'behind' : 'ahead of'} the others`;
+  if (Math.abs(othersAheadMs) <= offsetMsMax) return fine('clock', text);
+  return {
+    part: 'clock',
+    state: 'failed',
+    text,
+    safe: 'Nothing wrong is agreed on: this node and the others refuse each other’s blocks for their time.',
+    mend: 'Let NTP keep the clock: "timedatectl set-ntp true".',
+  };
+}
+
+function releaseSymptom({ version }: NodeStatus): Symptom {
+  if (version === nodeVersion) return fine('release', version);
+  return {
+    part: 'release',
+    state: 'failed',
+    text: `the node runs release ${version}, installed is ${nodeVersion}`,
+    safe: 'Releases work side by side.',
+    mend: 'Start the node again to run what is installed.',
+  };
+}
+
+function rulesSymptom({ rules }: NodeStatus): Symptom {
+  if (rules === undefined) return { part: 'rules', state: 'skipped', text: 'this release does not say' };
+  const { inForce, known, coming } = rules;
+  const text = `version ${inForce} in force, up to ${known} known`;
+  if (known >= (coming ?? inForce)) return fine('rules', text);
+  return {
+    part: 'rules',
+    state: 'failed',
+    text: `${text}, version ${coming ?? inForce} needed`,
+    safe: 'The disk is whole, and what is here can be read.',
+    mend: 'Install the newest release and start the node again.',
+  };
+}

@@ -1,0 +1,65 @@
+import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { ndjsonOf, parseResource } from '#client/clinical';
+import type { ExportEntry } from '#client/clinical';
+
+interface OpenFile {
+  readonly handle: number;
+  count: number;
+}
+
+/** A type as the name of a file, whatever stood there. */
+const nameOf = (type: string): string => type.replaceAll(/[^A-Za-z]/g, '').slice(0, 64) || 'Other';
+
+async function writeTypes(
+  folder: string,
+  entries: AsyncIterable<ExportEntry> | Iterable<ExportEntry>,
+): Promise<Map<string, OpenFile>> {
+  const files = new Map<string, OpenFile>();
+  try {
+    for await (const entry of entries) {
+      const type = nameOf(parseResource(entry.bytes).resourceType);
+      const path = join(folder, `${type}.ndjson`);
+      const file = files.get(type) ?? { handle: openSync(path, 'wx', 0o600), count: 0 };
+      files.set(type, file);
+      for await (const bytes of ndjsonOf([entry]))
+        for (let at = 0; at < bytes.length;) at += writeSync(file.handle, bytes, at);
+      file.count += 1;
+    }
+    return files;
+  } finally {
+    for (const { handle } of files.values()) closeSync(handle);
+  }
+}
+
+/**
+ * A folder as FHIR Bulk Data has it: a file for each type with a resource a line, and the manifest that lists them with
+ * their counts (https://hl7.org/fhir/uv/bulkdata/export.html). It is there whole or not at all, for its owner alone.
+ */
+export async function writeBulkFolder(
+  folder: string,
+  timeMs: number,
+  entries: AsyncIterable<ExportEntry> | Iterable<ExportEntry>,
+): Promise<void> {
+  const part = `${folder}.part`;
+  rmSync(part, { recursive: true, force: true });
+  mkdirSync(part, { mode: 0o700 });
+  try {
+    const files = await writeTypes(part, entries);
+    const output = [...files]
+      .toSorted(([a], [b]) => (a < b ? -1 : 1))
+      .map(([type, { count }]) => ({ type, url: `${type}.ndjson`, count }));
+    const manifest = {
+      transactionTime: new Date(timeMs).toISOString(),
+      request: 'phr export --format bulk',
+      requiresAccessToken: false,
+      output,
+      error: [],
+    };
+    writeFileSync(join(part, 'manifest.json'), `${JSON.stringify(manifest, null, 2)}\n`, { mode: 0o600 });
+    renameSync(part, folder);
+  } catch (error) {
+    rmSync(part, { recursive: true, force: true });
+    throw error;
+  }
+}

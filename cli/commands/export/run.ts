@@ -1,0 +1,221 @@
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  ftruncateSync,
+  openSync,
+  renameSync,
+  rmSync,
+  writeSync,
+} from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { equalBytes, toHex } from '#crypto';
+import { readGrant, stateKeys } from '#consensus/ledger';
+import {
+  auditEventsOf,
+  bundleOf,
+  consentOf,
+  encodeResource,
+  exportEntriesOf,
+  exportForResearch,
+  ndjsonOf,
+  parseResource,
+} from '#client/clinical';
+import type { ExportEntry, ResearchReport, Resource } from '#client/clinical';
+import { filesIn, recordedBy } from '#client/sdk';
+import type { CallOptions, Hit, PhrClient, SearchGap } from '#client/sdk';
+import { UsageError } from '../../command.ts';
+import { writeBulkFolder } from './bulk-data.ts';
+import { writeArchive, writeBundleWithFiles } from './attachments.ts';
+import type { FileCounts } from './attachments.ts';
+import { hitsOf, recordsOf } from './records.ts';
+import type { ExportedRecord } from './records.ts';
+import type { ExportSpool } from './spool.ts';
+import { summaryOf } from './patient-summary.ts';
+
+export const EXPORT_FORMATS = [
+  'bundle',
+  'ndjson',
+  'bulk',
+  'ips',
+  'everything',
+  'archive',
+  'research',
+] as const;
+export type ExportFormat = (typeof EXPORT_FORMATS)[number];
+
+export interface ExportRun {
+  readonly client: PhrClient;
+  readonly format: ExportFormat;
+  readonly patient: Uint8Array;
+  /** What somebody shared with this person; absent: her own records, or those of her patient. */
+  readonly grant?: Uint8Array;
+  /** `YYYY-MM` and `all`; absent: a whole life. */
+  readonly months?: readonly string[];
+  readonly timeMs: number;
+  readonly options: CallOptions;
+  readonly spool: ExportSpool;
+  /** At the end, or over what was written at a position. */
+  readonly write: (bytes: Uint8Array, position?: number) => void;
+  /** Of bulk data, which has a file for each type. */
+  readonly folder?: string;
+}
+
+export interface ExportReport {
+  readonly records: number;
+  readonly consents: number;
+  readonly auditEvents: number;
+  /** Of what the records name: in the formats that hold contents. */
+  readonly attached?: FileCounts;
+  readonly research?: ResearchReport;
+  /** Why records may be missing. */
+  readonly gap?: SearchGap;
+}
+
+/**
+ * Opens records and writes them in one of the formats. Somebody else's records are reported on the ledger as exported
+ * before a byte of them is written.
+ * @throws ClientError, UsageError when a grant is not for research
+ */
+export async function runExport(run: ExportRun): Promise<ExportReport> {
+  const { hits, gap } = await hitsOf(run);
+  return { ...(await writeExport(run, hits)), ...(gap === undefined ? {} : { gap }) };
+}
+
+async function writeExport(run: ExportRun, hits: readonly Hit[]): Promise<ExportReport> {
+  const counts = { records: 0, consents: 0, auditEvents: 0 };
+  const hasFiles = run.format === 'everything' || run.format === 'archive';
+  const naming: ExportedRecord[] = [];
+  async function* records(): AsyncGenerator<ExportedRecord> {
+    for await (const record of recordsOf(run, hits)) {
+      counts.records += 1;
+      if (hasFiles && filesIn([record]).length > 0) naming.push(record);
+      yield record;
+    }
+  }
+  const entries = entriesIn(records());
+  switch (run.format) {
+    case 'ndjson':
+      for await (const part of ndjsonOf(entries)) run.write(part);
+      return counts;
+    case 'bulk':
+      if (run.folder === undefined) throw new UsageError('bulk data go into a folder');
+      await writeBulkFolder(run.folder, run.timeMs, entries);
+      return counts;
+    case 'bundle':
+      for await (const part of bundleOf(entries, { timeMs: run.timeMs })) run.write(part);
+      return counts;
+    case 'everything':
+    case 'archive': {
+      const write = run.format === 'archive' ? writeArchive : writeBundleWithFiles;
+      const attached = await write(run, withLedger(run, entries, counts), () => naming);
+      return { ...counts, attached };
+    }
+    case 'ips':
+      run.write(await summaryOf(run, records()));
+      return counts;
+    case 'research': {
+      const { timeMs, client } = run;
+      const research = await exportForResearch(resourcesIn(entries), {
+        timeMs,
+        random: (length) => client.backend.random(length),
+        write: (line) => run.write(line),
+      });
+      return { ...counts, research };
+    }
+  }
+}
+
+async function* entriesIn(records: AsyncIterable<ExportedRecord>): AsyncGenerator<ExportEntry> {
+  for await (const record of records) yield* exportEntriesOf(record);
+}
+
+/** Behind the records what the ledger says of them, counted. */
+async function* withLedger(
+  run: ExportRun,
+  entries: AsyncIterable<ExportEntry>,
+  counts: { consents: number; auditEvents: number },
+): AsyncGenerator<ExportEntry> {
+  yield* entries;
+  const consents = await consentsOf(run);
+  counts.consents = consents.length;
+  yield* consents;
+  const { client, patient, options } = run;
+  const context = { patient: toHex(patient), chainId: toHex(client.chainId) };
+  for await (const line of client.audit.eachLine(patient, options)) {
+    for (const event of auditEventsOf({ ...line, recordedBy: recordedBy(line.kind) }, context)) {
+      counts.auditEvents += 1;
+      yield { bytes: encodeResource(event) };
+    }
+  }
+}
+
+async function* resourcesIn(entries: AsyncIterable<ExportEntry>): AsyncGenerator<Resource> {
+  for await (const { bytes } of entries) yield parseResource(bytes);
+}
+
+/** Grants that the vault knows the content of; the ledger has only a commitment to it. */
+async function consentsOf({ client, patient, options, timeMs }: ExportRun): Promise<ExportEntry[]> {
+  const known = client.vault.grants.filter((grant) => equalBytes(grant.patient, patient));
+  const proven = await client.read(
+    known.map(({ grant }) => stateKeys.grant(grant)),
+    options,
+  );
+  return known.flatMap(({ grant: id, categories, months }) => {
+    const grant = readGrant(proven.get, id);
+    if (!grant) return [];
+    const facts = {
+      grant: toHex(id),
+      patient: toHex(patient),
+      delegate: toHex(grant.delegate),
+      issuer: toHex(grant.issuer),
+      categories,
+      months,
+      createdMs: grant.timeMs,
+      expiresAtMs: grant.expiresAtMs,
+      isRevoked: grant.revokedHeight !== null,
+    };
+    return [{ bytes: encodeResource(consentOf(facts, timeMs)) }];
+  });
+}
+
+/** @throws UsageError when there is something of that name, or no place for it */
+export function requireFree(path: string): void {
+  if (existsSync(path)) throw new UsageError(`${basename(path)} is there already, and is not overwritten`);
+  if (!existsSync(dirname(path))) throw new UsageError(`there is no folder ${dirname(path)}`);
+}
+
+/** Where a file is until it is whole. */
+export const partOf = (file: string): string => `${file}.part`;
+
+/**
+ * A file that is there whole or not at all, for its owner alone.
+ * @param keptBytes so much of an earlier part stays, and the part outlives a failure
+ * @throws UsageError when there is one already
+ */
+export async function writeWhole<T>(
+  file: string,
+  work: (write: ExportRun['write']) => Promise<T>,
+  keptBytes?: number,
+): Promise<T> {
+  requireFree(file);
+  const part = partOf(file);
+  let end = keptBytes ?? 0;
+  const handle = openSync(part, end === 0 ? 'w' : 'r+', 0o600);
+  try {
+    ftruncateSync(handle, end);
+    const result = await work((bytes, position = end) => {
+      for (let at = 0; at < bytes.length;)
+        at += writeSync(handle, bytes, at, bytes.length - at, position + at);
+      end = Math.max(end, position + bytes.length);
+    });
+    fsyncSync(handle);
+    renameSync(part, file);
+    return result;
+  } catch (error) {
+    if (keptBytes === undefined || end === 0) rmSync(part, { force: true });
+    throw error;
+  } finally {
+    closeSync(handle);
+  }
+}

@@ -1,0 +1,101 @@
+import { closeSync, openSync, rmSync } from 'node:fs';
+import { basename } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import type { StatementSync } from 'node:sqlite';
+import { concatBytes, DRAFT_BYTES_MAX, draftKeys, draftSlot, openDraft, sealDraft, toHex } from '#crypto';
+import type { DraftKeys, PersonKeys } from '#crypto';
+import { UsageError } from '../../command.ts';
+
+/** https://www.sqlite.org/rescode.html#busy */
+const SQLITE_BUSY = 5;
+/** Each box begins with a byte that says whether another follows. */
+const PIECE_BYTES = DRAFT_BYTES_MAX - 1;
+
+/** Where an export to this file keeps what it has opened. */
+export const spoolOf = (file: string): string => `${file}.phr-export`;
+
+/**
+ * What an export has opened so far, by name, until it is whole: a run after a break asks the network only for the rest. Sealed as
+ * the person's drafts are, so that nothing stays behind in the clear, and nobody else's run finds anything in it.
+ */
+export class ExportSpool {
+  readonly #file: string;
+  readonly #keys: DraftKeys;
+  readonly #ground: string;
+  readonly #database: DatabaseSync;
+  readonly #get: StatementSync;
+  readonly #put: StatementSync;
+
+  /**
+   * @param grant under which it is opened: what was opened on another ground is opened again, with its own lines in the audit
+   * @throws UsageError while another export has it, and for a file that is none
+   */
+  constructor(file: string, { root, id }: Pick<PersonKeys, 'root' | 'id'>, grant?: Uint8Array) {
+    this.#file = file;
+    this.#keys = draftKeys(root, id);
+    this.#ground = grant === undefined ? '' : toHex(grant);
+    closeSync(openSync(file, 'a', 0o600));
+    this.#database = new DatabaseSync(file);
+    try {
+      this.#database.exec(`
+        PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE;
+        CREATE TABLE IF NOT EXISTS boxes (slot BLOB PRIMARY KEY, box BLOB NOT NULL) STRICT; COMMIT`);
+    } catch (error) {
+      this.#database.close();
+      const isBusy = error instanceof Error && 'errcode' in error && error.errcode === SQLITE_BUSY;
+      throw isBusy ? new UsageError('another export to this place is under way') : this.#damaged();
+    }
+    this.#get = this.#database.prepare('SELECT box FROM boxes WHERE slot = ?');
+    this.#put = this.#database.prepare('INSERT OR REPLACE INTO boxes VALUES (?, ?)');
+  }
+
+  get isEmpty(): boolean {
+    return this.#database.prepare('SELECT 1 FROM boxes').get() === undefined;
+  }
+
+  /** @throws UsageError when it is damaged */
+  get(name: string): Uint8Array | undefined {
+    const pieces: Uint8Array[] = [];
+    try {
+      for (let isMore = true; isMore;) {
+        const slot = this.#slotOf(name, pieces.length);
+        const box = this.#get.get(slot)?.['box'];
+        if (box === undefined && pieces.length === 0) return undefined;
+        const piece = openDraft(this.#keys, slot, box as Uint8Array);
+        pieces.push(piece.subarray(1));
+        isMore = piece[0] === 1;
+      }
+    } catch {
+      throw this.#damaged();
+    }
+    return concatBytes(...pieces);
+  }
+
+  /** All or nothing after any crash. */
+  put(all: Iterable<readonly [name: string, bytes: Uint8Array]>): void {
+    this.#database.exec('BEGIN');
+    for (const [name, bytes] of all) {
+      for (let i = 0, isMore = true; isMore; i += 1) {
+        const end = (i + 1) * PIECE_BYTES;
+        isMore = end < bytes.length;
+        const piece = concatBytes(Uint8Array.of(Number(isMore)), bytes.subarray(i * PIECE_BYTES, end));
+        const slot = this.#slotOf(name, i);
+        this.#put.run(slot, sealDraft(this.#keys, slot, piece));
+      }
+    }
+    this.#database.exec('COMMIT');
+  }
+
+  close({ isKept }: { isKept: boolean }): void {
+    this.#database.close();
+    if (!isKept) rmSync(this.#file, { force: true });
+  }
+
+  #slotOf(name: string, piece: number): Uint8Array {
+    return draftSlot(this.#keys, `export/${this.#ground}/${name}/${piece}`);
+  }
+
+  #damaged(): UsageError {
+    return new UsageError(`${basename(this.#file)} is damaged: delete it, and the export begins anew`);
+  }
+}

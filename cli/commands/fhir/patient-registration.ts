@@ -1,0 +1,72 @@
+import { mkdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { equalBytes, toHex } from '#crypto';
+import { createClient, emptyVault } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import type { PatientRegistration, RegisteredPatient } from '#client/fhir';
+import { requiredOption, textOption, UsageError } from '../../command.ts';
+import type { CommandArgs } from '../../command.ts';
+import { readGenesisFile } from '../../membership/genesis-file.ts';
+import { connectPerson, nodeOriginOf } from '../../connect.ts';
+import { writeNew } from '../../files/small-file.ts';
+
+/** Registers the patients whom programs create, where an administrator lends her account for it. */
+export async function registrationFor(
+  doctor: PhrClient,
+  { values, io }: CommandArgs,
+): Promise<PatientRegistration | undefined> {
+  const account = textOption(values, 'registrar');
+  if (account === undefined) return undefined;
+  const codes = resolve(io.cwd, requiredOption(values, 'codes'));
+  const { node, genesis, members } = values;
+  const passphrase = requiredOption(values, 'registrar-passphrase-file');
+  const administrator = await connectPerson({
+    values: { node, genesis, members, account, 'passphrase-file': passphrase },
+    io,
+  });
+  const people = [administrator, doctor].map((one) => one.people.myself({ signal: io.signal }));
+  const [lender, myself] = await Promise.all(people);
+  const isFit =
+    lender?.role === 'administrator' &&
+    myself?.role === 'doctor' &&
+    equalBytes(lender.home, myself.home) &&
+    equalBytes(myself.home, doctor.nodeId);
+  if (!isFit)
+    throw new UsageError(
+      '--registrar takes an administrator, and the account must be a doctor of the same institution',
+    );
+  mkdirSync(codes, { recursive: true, mode: 0o700 });
+  const { PatientRegistration } = await import('#client/fhir');
+  const place = {
+    baseUrl: nodeOriginOf(requiredOption(values, 'node')),
+    genesis: readGenesisFile(resolve(io.cwd, requiredOption(values, 'genesis'))),
+    nodeId: toHex(doctor.nodeId),
+    backend: doctor.backend,
+    members: textOption(values, 'members'),
+  };
+  return new PatientRegistration({
+    doctor,
+    administrator,
+    // A new patient starts from the members that the doctor's client has verified, which may have changed since the start.
+    clientOf: (keys) =>
+      createClient({ ...place, keys, vault: { ...emptyVault(), trust: doctor.vault.trust } }),
+    keep: (patient) => writeNew(join(codes, fileNameOf(patient)), letterOf(patient)),
+  });
+}
+
+const fileNameOf = ({ id, name }: RegisteredPatient): string =>
+  `${name.replaceAll(/[^\p{L}\p{N}]+/gu, '-').slice(0, 60)}-${id.slice(0, 8)}.txt`;
+
+const letterOf = ({ id, name, birthDate, recoveryCode }: RegisteredPatient): string => `Recovery code
+of ${name}${birthDate === '' ? '' : `, born ${birthDate}`}
+
+${recoveryCode}
+
+For the patient: enter this code on your institution's pages under "I have my recovery code", or use "phr replace-keys". You
+get new keys and a new code that only you know, and this code stops working. Until then, whoever has this code can read your
+record and act in your name.
+
+For the office: hand this letter over in person, then delete the file.
+
+Number of the account: ${id}
+`;

@@ -1,0 +1,71 @@
+import { rmSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fromHex, toHex } from '#crypto';
+import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
+import { encodeEnrolmentCode, inviteDevice, readAnswer, readEnrolmentCode } from '#client/sdk';
+import { EXIT, numberOption, requiredOption, textOption, UsageError } from '../command.ts';
+import type { CommandArgs, ExitCode } from '../command.ts';
+import { connectPerson, nodeIdAt, nodeOriginOf } from '../connect.ts';
+import { readText, writeNew } from '../files/small-file.ts';
+
+const MONTHS_DEFAULT = 12;
+const MONTHS_MAX = 120;
+const READINGS = ['vital-signs'];
+
+/** Makes a one-time code for a gateway. */
+export async function invite(args: CommandArgs): Promise<ExitCode> {
+  const { createNativeBackend } = await import('#crypto/native');
+  const client = await connectPerson(args);
+  const nodeUrl = nodeOriginOf(requiredOption(args.values, 'node'));
+  const nodeId = await nodeIdAt(nodeUrl, args.io.signal);
+  const code = inviteDevice(await createNativeBackend(), {
+    patient: client.keys.id,
+    chainId: client.chainId,
+    nodeId: fromHex(nodeId),
+    nodeUrl,
+    nowMs: Date.now(),
+  });
+  const file = resolve(args.io.cwd, requiredOption(args.values, 'code'));
+  writeNew(file, `${encodeEnrolmentCode(code)}\n`);
+  args.io.out(`the code is good for one gateway until ${new Date(code.expiresAtMs).toISOString()}\n`);
+  return EXIT.ok;
+}
+
+/** Enrols the gateway that answered, seals kits to it, and destroys the code. */
+export async function admit(args: CommandArgs): Promise<ExitCode> {
+  const { values, io } = args;
+  const { createNativeBackend } = await import('#crypto/native');
+  const client = await connectPerson(args);
+  const codeFile = resolve(io.cwd, requiredOption(values, 'code'));
+  const code = readEnrolmentCode(readText(codeFile));
+  const answer = readText(resolve(io.cwd, requiredOption(values, 'answer')));
+  const nowMs = Date.now();
+  const device = readAnswer(await createNativeBackend(), { code, answer, nowMs });
+  const count = numberOption(values, 'months', { min: 1, max: MONTHS_MAX }) ?? MONTHS_DEFAULT;
+  const categories = categoriesOf(values);
+  // What has no date, such as who a laboratory is, comes with the records of a system and never with readings.
+  const months = [...monthsAround(nowMs, count), ...(categories === READINGS ? [] : [PERIOD_ALL])];
+  const enrolled = await client.care.enrolDevice({ ...device, categories, months });
+  rmSync(codeFile);
+  io.out(
+    `${JSON.stringify({ device: toHex(enrolled.device), height: enrolled.height, months: months.length })}\n`,
+  );
+  return EXIT.ok;
+}
+
+/** @throws UsageError */
+function categoriesOf(values: CommandArgs['values']): readonly string[] {
+  const names = textOption(values, 'categories')?.split(',');
+  const known: readonly string[] = CATEGORIES;
+  if (names?.every((name) => known.includes(name)) === false)
+    throw new UsageError(`--categories takes ${CATEGORIES.join(',')}`);
+  return names ?? READINGS;
+}
+
+/** The month before (for what a wearable has buffered), this one, and those ahead. */
+function monthsAround(nowMs: number, ahead: number): string[] {
+  const now = new Date(nowMs);
+  const month = (offset: number): string =>
+    new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + offset)).toISOString().slice(0, 7);
+  return monthsBetween(month(-1), month(ahead));
+}

@@ -1,0 +1,335 @@
+import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { fromHex, toHex } from '#crypto';
+import { isLabel, knownPatients, writeOwnerOnce } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import {
+  FilePeople,
+  idsOf,
+  overviewOf,
+  REJECT_TEXTS,
+  RecordsError,
+  StepDays,
+  takenAmong,
+} from '#client/clinical';
+import type { Checkpoint, FilePerson, ImportAnswers, ImportItem, RejectCode } from '#client/clinical';
+import { EXIT, flagOption, textOption, UsageError } from '../../command.ts';
+import type { Command, CommandArgs, ExitCode } from '../../command.ts';
+import { ANSWER_HELP, ANSWER_OPTIONS, ANSWER_USAGE, answersIn, answersOf } from './options.ts';
+import { askAbout } from './prompts.ts';
+import { filesOf } from './input-files.ts';
+import type { NamedFile } from './input-files.ts';
+import { ImportJournal, undoImport } from './undo-journal.ts';
+import { failureOf, leftOutText, lookAsJson, openFile, overviewText, personText } from './preview.ts';
+import type { FileInit } from './preview.ts';
+import { peopleIn } from './patient-matching.ts';
+import { emptyReport, readCheckpoint, runImport } from './run.ts';
+import type { ImportProgress, ImportReport } from './run.ts';
+import {
+  connectPerson,
+  PATIENCE_HELP,
+  PATIENCE_OPTIONS,
+  patienceMsOf,
+  PERSON_HELP,
+  PERSON_OPTIONS,
+  PERSON_USAGE,
+} from '../../connect.ts';
+import { displayOf, progressLine } from '../../terminal/progress.ts';
+import { foldColumns, foldLine } from '../../terminal/text.ts';
+
+const ARGUMENTS_MAX = 1_000;
+
+export const importCommand: Command = {
+  name: 'import',
+  summary: 'encrypt and upload records from files of hospitals, phones, devices and apps',
+  usage: `${PERSON_USAGE} [--dry-run] [--patient <id>] ${ANSWER_USAGE} [--checkpoint <file>] [--label <study>] [--patience <minutes>] [--yes] [--undo] [--json] <file or folder> ...`,
+  help: `
+Reads FHIR (bundles, single resources, lists, one a line, XML), Apple Health (export.zip or its export.xml), tables of
+devices and apps (CSV, TSV, .xlsx), clinical documents (CDA), and archives of them. At a terminal it first says what it
+understood and asks what a file leaves open; elsewhere what is open is left out, and the report names the option that
+mends it. Every record is encrypted on this machine, stored and anchored; FHIR resources are kept byte for byte. While the
+node is away it waits. After Ctrl-C or a crash give the same command again: it goes on where it stopped. What is on the
+network already is not sent a second time. Steps that several devices or tables of one command count are taken once.
+
+  --dry-run                  say what would be stored and left out; needs no node and no keys, stores nothing. With --json
+                             one object a line for each file: {"file", "format", "stored": [{"what", "value", "unit", "time",
+                             "about", "type", "category", "month", "line"}], "leftOut": [{"line", "column", "code",
+                             "text"}], "people"}. "about" is "you" for what has no patient of its own
+${PERSON_HELP}
+  --patient <id>             whose record they go into; default: yours${ANSWER_HELP}
+  --checkpoint <file>        where the place is kept; default: beside the file, removed at the end
+  --label <study>            share with this study too, e.g. study-heart; several separated by commas${PATIENCE_HELP}
+  --yes                      ask nothing at a terminal
+  --undo                     take back what the last import of this file stored, and bring back what it withdrew, as its note
+                             beside the file says
+  --json                     the report as one line of JSON for each file`,
+  options: {
+    ...PERSON_OPTIONS,
+    ...PATIENCE_OPTIONS,
+    ...ANSWER_OPTIONS,
+    patient: { type: 'string' },
+    checkpoint: { type: 'string' },
+    label: { type: 'string' },
+    'dry-run': { type: 'boolean' },
+    yes: { type: 'boolean' },
+    undo: { type: 'boolean' },
+    json: { type: 'boolean' },
+  },
+  positionals: { min: 1, max: ARGUMENTS_MAX },
+  run: importFiles,
+};
+
+async function importFiles(args: CommandArgs): Promise<ExitCode> {
+  const { values, positionals, io } = args;
+  const files = filesOf(io.cwd, positionals);
+  const answers = answersOf(values);
+  const named = textOption(values, 'patient');
+  if (named !== undefined && !/^[0-9a-f]{64}$/.test(named))
+    throw new UsageError('--patient takes 64 hex digits');
+  if (textOption(values, 'checkpoint') !== undefined && files.length > 1)
+    throw new UsageError('--checkpoint is for one file');
+  if (flagOption(values, 'dry-run'))
+    return await dryRun(args, files, {
+      ...answers,
+      subject: `Patient/${named ?? 'you'}`,
+      signal: io.signal,
+      stepDays: new StepDays(),
+    });
+  return await storeFiles(args, await connectPerson(args), files, answers);
+}
+
+/** Into the record that the options name, in the name of this person. */
+export async function storeFiles(
+  args: CommandArgs,
+  client: PhrClient,
+  files: readonly NamedFile[],
+  answers: ImportAnswers,
+): Promise<ExitCode> {
+  const { values, io } = args;
+  const patientId = textOption(values, 'patient') ?? toHex(client.keys.id);
+  const init = {
+    ...answers,
+    subject: `Patient/${patientId}`,
+    signal: io.signal,
+    stepDays: new StepDays(),
+  };
+  const isUndone = flagOption(values, 'undo');
+  const options = { signal: io.signal, patienceMs: patienceMsOf(values) };
+  const people = await peopleIn(isUndone ? [] : files, init, () =>
+    knownPatients(client, fromHex(patientId), options),
+  );
+  let failed = 0;
+  for (const file of files) {
+    try {
+      if (isUndone) {
+        const { erased, restored } = await undoImport(client, patientId, file, io.signal);
+        const back = restored === 0 ? '' : `, ${restored} that it had withdrawn brought back`;
+        io.out(`${file.name}: ${erased} records taken back${back}\n`);
+      } else await importOne(args, client, { patientId, file, people: people.get(file) ?? [] }, init);
+    } catch (error) {
+      // One file that is wrong does not keep the others out.
+      if (files.length === 1 || !(error instanceof RecordsError)) throw error;
+      failed += 1;
+      io.err(`${foldLine(`${file.name}: ${failureOf(error).text}`, foldColumns(io.columns))}\n`);
+    }
+  }
+  return failed === 0 ? EXIT.ok : EXIT.error;
+}
+
+async function dryRun(
+  { values, io }: CommandArgs,
+  files: readonly NamedFile[],
+  init: FileInit,
+): Promise<ExitCode> {
+  let isRight = true;
+  const isJson = flagOption(values, 'json');
+  // Of several files one may name the people of the others.
+  const named = isJson || files.length === 1 ? undefined : await peopleIn(files, init, async () => []);
+  for (const file of files) {
+    if (isJson) {
+      isRight = (await lookAsJson(file, init, io.out)) && isRight;
+      continue;
+    }
+    try {
+      const found = await overviewOf(await openFile(file, init), init.subject);
+      const people = named?.get(file) ?? [];
+      const overview = people.length === 0 ? found : { ...found, people };
+      io.out(overviewText(file.name, overview, io.columns));
+      if (overview.people.some(({ isTaken }) => !isTaken))
+        io.out(
+          `${foldLine(`  An import takes the patient's own records; those of others with --about`, foldColumns(io.columns))}\n`,
+        );
+      isRight = isRight && overview.failure === undefined;
+      if (overview.records === 0 && !overview.failure) throw new RecordsError('nothing-found');
+    } catch (error) {
+      if (!(error instanceof RecordsError)) throw error;
+      isRight = false;
+      io.err(`${foldLine(`${file.name}: ${failureOf(error).text}`, foldColumns(io.columns))}\n`);
+    }
+  }
+  return isRight ? EXIT.ok : EXIT.error;
+}
+
+interface OneFile {
+  readonly patientId: string;
+  readonly file: NamedFile;
+  /** Whom it names. */
+  readonly people: readonly FilePerson[];
+}
+
+/**
+ * How a file is read: by what the command says, what the person answers, or what she answered before the last run stopped.
+ * @returns undefined when she wants none of it
+ */
+async function settled({ values, io }: CommandArgs, { patientId, file, people }: OneFile, said: FileInit) {
+  const checkpointFile = resolve(io.cwd, textOption(values, 'checkpoint') ?? `${file.path}.phr-checkpoint`);
+  const place = readCheckpoint(checkpointFile, patientId);
+  const before = place && { ...place.answers, ...answersIn(said) };
+  // Read otherwise than before, the file is another one: it begins anew, and what is stored is found.
+  const checkpoint = isDeepStrictEqual(before, place?.answers ?? {}) ? place : undefined;
+  const isAsked =
+    io.ask !== undefined &&
+    ['json', 'yes'].every((name) => !flagOption(values, name)) &&
+    checkpoint === undefined;
+  const answered = isAsked ? await askAbout(io, file, said, people) : { ...said, ...before };
+  if (answered === undefined) return undefined;
+  const own = takenAmong(people, answered.people);
+  // A program that gives a file about one person means it, as it did before anybody compared names: the report has hers.
+  const isMeant = !isAsked && answered.people === undefined && people.length === 1;
+  const taken = isMeant ? people : own;
+  const init = people.length === 0 ? answered : { ...answered, people: idsOf(taken) };
+  return { checkpointFile, checkpoint, taken, init };
+}
+
+async function importOne(args: CommandArgs, client: PhrClient, one: OneFile, said: FileInit): Promise<void> {
+  const { values, io } = args;
+  const { patientId, file, people } = one;
+  const labels = labelsIn(values);
+  const isJson = flagOption(values, 'json');
+  const how = await settled(args, one, said);
+  if (how === undefined) return io.out(`${file.name}: nothing was stored\n`);
+  const { checkpointFile, checkpoint, taken, init } = how;
+  const { format, items } = await openFile(file, {
+    ...init,
+    ...(checkpoint === undefined ? {} : { checkpoint }),
+  });
+  const display = displayOf(io, isJson);
+  const report = emptyReport();
+  const begun = performance.now();
+  const journal = new ImportJournal(file, patientId);
+  const called = new FilePeople();
+  let isDone = false;
+  try {
+    if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
+    const waiting = { signal: io.signal, patienceMs: patienceMsOf(values) };
+    // Else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
+    if (taken.some(({ isOther }) => isOther === true))
+      await writeOwnerOnce(client, fromHex(patientId), waiting);
+    await runImport(
+      {
+        client,
+        patient: fromHex(patientId),
+        patientId,
+        labels,
+        items: noting(items, called),
+        checkpointFile,
+        answers: answersIn(init),
+        ...waiting,
+        isAgain: journal.wasUndone,
+        onStored: (ids) => journal.add(ids),
+        onWithdrawn: (versions) => journal.add(versions, 'withdrawn'),
+        onProgress: (now, { safeBytes, step }) =>
+          display.show(() =>
+            progressLine(safeBytes, file.size, step === null ? countsOf(now) : stepOf(now, step)),
+          ),
+      },
+      report,
+    );
+    isDone = true;
+  } finally {
+    const about = [
+      ...people.map((person) => ({ ...person, isTaken: taken.includes(person) })),
+      ...called.list().filter(({ id }) => !people.some((person) => person.id === id)),
+    ];
+    display.end();
+    await items.return(undefined);
+    const ms = Math.round(performance.now() - begun);
+    io.out(
+      isJson
+        ? `${JSON.stringify({ file: file.name, format, ...report, people: about, ms, resumed: checkpoint !== undefined })}\n`
+        : reportText(report, { checkpoint, people: about, columns: io.columns }),
+    );
+    if (!isDone && !isJson && taken.length === people.length)
+      io.out(`Not finished. What is uploaded stays; the same command goes on behind it.\n`);
+  }
+  if (checkpoint === undefined && foundIn(report) === 0) throw new RecordsError('nothing-found');
+}
+
+/** @throws UsageError */
+function labelsIn(values: CommandArgs['values']): string[] {
+  const labels = textOption(values, 'label')?.split(',') ?? [];
+  if (!labels.every(isLabel))
+    throw new UsageError('--label takes names such as study-heart: small letters, digits and hyphens');
+  return labels;
+}
+
+/** The same items; whom tables name is known when they are read. */
+async function* noting(items: AsyncIterable<ImportItem>, called: FilePeople): AsyncGenerator<ImportItem> {
+  for await (const item of items) {
+    if (item.kind === 'record' && item.person !== undefined) called.add(item);
+    yield item;
+  }
+}
+
+const foundIn = (report: ImportReport): number =>
+  report.uploaded + report.anchoredBefore + report.duplicates + report.withdrawn;
+const rejectsOf = ({ rejected }: ImportReport): number =>
+  Object.values(rejected).reduce((sum, n) => sum + n, 0);
+const countsOf = (report: ImportReport): string =>
+  `${report.uploaded} records, ${report.anchoredBefore + report.duplicates} known, ${rejectsOf(report)} left out`;
+
+const stepOf = (
+  { uploaded }: ImportReport,
+  { what, done, total }: NonNullable<ImportProgress['step']>,
+): string =>
+  what === 'waiting' ? 'waiting for the node' : `${uploaded} records, ${what} ${done} of ${total}`;
+
+const lineText = ({ line, what, about }: ImportReport['listed'][number]): string => {
+  const place = about?.column === undefined ? `line ${line}` : `"${about.column}" (line ${line})`;
+  if (what === 'duplicate') return `  ${place}: is there twice`;
+  return `  ${place}: ${leftOutText({ line, code: what as RejectCode, ...(about ? { about } : {}) })}`;
+};
+
+function reportText(
+  report: ImportReport,
+  {
+    checkpoint,
+    people,
+    columns,
+  }: {
+    checkpoint: Checkpoint | undefined;
+    people: readonly FilePerson[];
+    columns: number | undefined;
+  },
+): string {
+  const { uploaded, duplicates, rejected, listed, height } = report;
+  const rows = [
+    ...people.map((person) => foldLine(personText(person), foldColumns(columns))),
+    ...(checkpoint === undefined ? [] : [`resumed     behind ${checkpoint.items} items of an earlier run`]),
+    `uploaded    ${uploaded}${height === null ? '' : ` (newest in block ${height})`}`,
+    `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (on the network already)'}`,
+    ...(report.withdrawn === 0
+      ? []
+      : [`withdrawn   ${report.withdrawn} (deleted or entered in error since an earlier import)`]),
+    `duplicates  ${duplicates}${duplicates === 0 ? '' : ' (twice in this file)'}`,
+    `left out    ${rejectsOf(report)}`,
+    ...Object.entries(rejected).map(
+      ([code, count]) =>
+        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{unit\}|, and it could be \{choices\})$/, '')}`,
+    ),
+    ...listed.map((one) => foldLine(lineText(one), foldColumns(columns))),
+  ];
+  const beyond = report.unlisted;
+  if (beyond > 0) rows.push(`  and ${beyond} more`);
+  return `${rows.join('\n')}\n`;
+}

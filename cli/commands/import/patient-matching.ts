@@ -1,0 +1,42 @@
+import { FilePeople, RecordsError } from '#client/clinical';
+import type { FilePerson, ImportFormat, Resource } from '#client/clinical';
+import type { NamedFile } from './input-files.ts';
+import { openFile } from './preview.ts';
+import type { FileInit } from './preview.ts';
+
+/** What devices and apps write is about their owner, and names nobody. */
+const OF_ITS_OWNER: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'json', 'apple-health', 'ecg']);
+
+/**
+ * Whom each file names, and whether that is the patient, before anything is stored. Bulk data names people in one file
+ * and has their records in others, so all are looked at together.
+ * @param knownOf asked when somebody is named: Patients that say whose record it is
+ */
+export async function peopleIn(
+  files: readonly NamedFile[],
+  init: FileInit,
+  knownOf: () => Promise<readonly Resource[]>,
+): Promise<ReadonlyMap<NamedFile, readonly FilePerson[]>> {
+  const own = init.subject.replace(/^.*\//, '');
+  const all = new FilePeople();
+  const found = new Map<NamedFile, FilePeople>();
+  const { people: _, stepDays: __, ...everybody } = init;
+  for (const file of files) {
+    const inFile = new FilePeople();
+    found.set(file, inFile);
+    try {
+      const { format, items } = await openFile(file, everybody);
+      for await (const item of items) {
+        if (OF_ITS_OWNER.has(format)) break;
+        if (item.kind !== 'record') continue;
+        for (const people of [all, inFile]) people.add(item);
+      }
+    } catch (error) {
+      // The import itself says what is wrong with the file.
+      if (!(error instanceof RecordsError)) throw error;
+    }
+  }
+  const known = all.list([], own).length === 0 ? [] : await knownOf();
+  for (const people of found.values()) people.learnFrom(all);
+  return new Map([...found].map(([file, people]) => [file, people.list(known, own)]));
+}

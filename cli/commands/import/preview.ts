@@ -1,0 +1,207 @@
+import { createReadStream } from 'node:fs';
+import {
+  openRecords,
+  OverviewCount,
+  personOf,
+  RecordsError,
+  rejectText,
+  storedViewOf,
+  unitName,
+} from '#client/clinical';
+import type {
+  FilePerson,
+  ImportAnswers,
+  ImportFormat,
+  ImportItem,
+  ImportOverview,
+  LeftOut,
+  OpenedFile,
+  StepDays,
+} from '#client/clinical';
+import { explanationOf } from '../../errors/guide.ts';
+import type { NamedFile } from './input-files.ts';
+import { foldColumns, foldLine } from '../../terminal/text.ts';
+
+const CHUNK_BYTES = 256 * 1024;
+const LISTED_MAX = 20;
+
+export interface FileInit extends ImportAnswers {
+  readonly format?: ImportFormat;
+  /** FHIR reference of whose records the import writes itself. */
+  readonly subject: string;
+  readonly signal: AbortSignal;
+  /** Of all files that one command names. */
+  readonly stepDays?: StepDays;
+}
+
+/** Opens a file for one reading; the stream ends with the items. */
+export async function openFile(
+  { path, name }: NamedFile,
+  init: FileInit & { readonly checkpoint?: NonNullable<ImportItem['checkpoint']> },
+): Promise<OpenedFile> {
+  return await openRecords(() => createReadStream(path, { highWaterMark: CHUNK_BYTES }), { ...init, name });
+}
+
+/** What an option mends, for those reasons that one mends. */
+export function mendOf({ code, about = {} }: LeftOut): string | undefined {
+  const { column = '', choices = [] } = about;
+  const units = choices.map((unit) => `--unit "${column}=${unitName(unit)}"`).join(' or ');
+  switch (code) {
+    case 'unit-missing':
+      return units;
+    case 'unit-unknown':
+      return `--unit "${column}=..." for the unit that it is in`;
+    case 'zone-missing':
+      return '--zone Europe/Berlin, or where it was written';
+    case 'person-missing':
+      return choices.map((person) => `--about "${person}"`).join(' or ');
+    case 'date-number':
+      return `--days-since 1900 for ${choices[0]}, or 1904 for ${choices[1]}`;
+    case 'date-order-missing':
+      return '--date-order dmy for day first, mdy for month first';
+    default:
+      return undefined;
+  }
+}
+
+/** Where, what and why, and what mends it. */
+export function leftOutText(left: LeftOut): string {
+  const count = left.about?.count ?? 1;
+  const mend = mendOf(left);
+  return `${rejectText(left.code, left.about)}${count > 1 ? ` (${count} values)` : ''}${mend === undefined ? '' : `; say ${mend}`}`;
+}
+
+/** An error of the whole file as a line of the same form. */
+export function failureOf(error: RecordsError) {
+  const { meaning = error.code, action = '' } = explanationOf(error.code) ?? {};
+  const text = `${meaning} ${action}`.trim();
+  const { line = 1, is } = error.facts;
+  const place = error.code === 'breaks-off' ? `Line ${Number(line)}: ${text}` : text;
+  return { line: Number(line), code: error.code, text: is === undefined ? place : `This is ${is}. ${text}` };
+}
+
+/**
+ * Says what an import would store and what it would leave out, and stores nothing: one JSON object a file, written as
+ * the file is read, so that its size does not matter.
+ * @returns whether anything would be stored and the file was read to its end
+ */
+export async function lookAsJson(
+  file: NamedFile,
+  init: FileInit,
+  out: (text: string) => void,
+): Promise<boolean> {
+  const count = new OverviewCount(init.subject);
+  const leftOut: unknown[] = [];
+  let stored = 0;
+  let format: ImportFormat | null = null;
+  let isWhole = true;
+  const own = init.subject.replace(/^.*\//, '');
+  try {
+    const opened = await openFile(file, init);
+    format = opened.format;
+    out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
+    for await (const item of opened.items) {
+      count.add(item);
+      const part = item.kind !== 'duplicate' && item.part !== undefined ? { part: item.part } : {};
+      if (item.kind === 'record') {
+        const about = personOf(item.resource);
+        const who = item.person ?? (about === undefined || about === own ? own : count.people.label(about));
+        const view = { ...storedViewOf(item.resource), about: who, line: item.line, ...part };
+        out(`${stored === 0 ? '' : ','}${JSON.stringify(view)}`);
+        stored += 1;
+      } else if (item.kind === 'reject') {
+        const { line, code, about = {} } = item;
+        const { column, ...facts } = about;
+        const text = leftOutText(item);
+        leftOut.push({ line, ...(column === undefined ? {} : { column }), code, text, ...facts, ...part });
+      } else leftOut.push({ line: item.line, code: 'duplicate', text: 'is there twice in this file' });
+    }
+  } catch (error) {
+    if (!(error instanceof RecordsError)) throw error;
+    isWhole = false;
+    if (format === null) out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
+    leftOut.push(failureOf(error));
+  }
+  if (stored === 0 && isWhole) leftOut.push(failureOf(new RecordsError('nothing-found')));
+  const { people } = count.view(format ?? 'csv');
+  out(`],"leftOut":${JSON.stringify(leftOut)},"people":${JSON.stringify(people)}}\n`);
+  return stored > 0 && isWhole;
+}
+
+const FORMAT_NAMES: Readonly<Record<ImportFormat, string>> = {
+  bundle: 'FHIR records',
+  ndjson: 'FHIR records, one a line',
+  'fhir-xml': 'FHIR records as XML',
+  cda: 'a clinical document (CDA)',
+  'apple-health': 'an Apple Health export',
+  ecg: 'an electrocardiogram',
+  csv: 'a table',
+  xlsx: 'an Excel workbook',
+  json: 'a list of readings (JSON)',
+  zip: 'an archive',
+};
+
+const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
+
+/** Columns that are not read are one line, behind what the person can mend and what else is left out. */
+function leftOutLines(leftOut: readonly LeftOut[]): string[] {
+  const isUnread = ({ code, about }: LeftOut): boolean =>
+    code === 'column-unknown' && about?.column !== undefined;
+  const unread = leftOut.filter(isUnread).map(({ about }) => `"${about?.column}"`);
+  const others = leftOut
+    .filter((left) => !isUnread(left))
+    .toSorted((a, b) => Number(mendOf(a) === undefined) - Number(mendOf(b) === undefined));
+  return [
+    ...others.slice(0, LISTED_MAX).map((left) => `  ${placeOf(left)}: ${leftOutText(left)}`),
+    ...(others.length > LISTED_MAX ? [`  and ${others.length - LISTED_MAX} reasons more`] : []),
+    ...(unread.length === 0 ? [] : [`  columns that are not read here: ${unread.join(', ')}`]),
+  ];
+}
+
+/** What was understood, for a person at a terminal that is so wide. */
+export function overviewText(name: string, overview: ImportOverview, columns: number | undefined): string {
+  const fold = (line: string): string => foldLine(line, foldColumns(columns));
+  const { format, records, kinds, people, leftOut, leftOutCount, duplicates, failure } = overview;
+  const listed = kinds.slice(0, LISTED_MAX);
+  const widest = Math.max(0, ...listed.map(({ what }) => what.length));
+  const day = (time: string | undefined): string => time?.slice(0, 10) ?? '';
+  return [
+    `${name}: ${FORMAT_NAMES[format]}, ${plural(records, 'record')} to store`,
+    ...listed.map(({ what, unit, count, first, last }) => {
+      const range = day(first) === day(last) ? day(first) : `${day(first)} to ${day(last)}`;
+      return `  ${what.padEnd(widest)}  ${String(count).padStart(8)}  ${unit ?? ''}  ${range}`.trimEnd();
+    }),
+    ...(kinds.length > LISTED_MAX ? [`  and ${kinds.length - LISTED_MAX} kinds more`] : []),
+    ...people.map((person) => fold(`  ${whoIs(person)}: ${person.records}`)),
+    ...(duplicates === 0 ? [] : [`  ${duplicates} there twice, taken once`]),
+    ...(failure === undefined
+      ? []
+      : [
+          fold(
+            `  ${failureOf(new RecordsError(failure.code, failure.line === undefined ? {} : { line: failure.line })).text}`,
+          ),
+        ]),
+    ...(leftOutCount === 0 ? [] : [`left out: ${leftOutCount}`]),
+    ...leftOutLines(leftOut).map(fold),
+    '',
+  ].join('\n');
+}
+
+export const whoIs = ({ id, name, born }: FilePerson): string =>
+  `about ${name ?? `Patient/${id}`}${born === undefined ? '' : `, born ${born}`}`;
+
+/** Whom records were about, and what became of them. */
+export function personText(person: FilePerson): string {
+  const { id, records, isOther, isTaken } = person;
+  const why = isOther === true ? 'is not the patient of this record' : 'may be another one than the patient';
+  if (!isTaken)
+    return `${whoIs(person)}, who ${why}: ${records} left out; if they belong here, say --about "${id}"`;
+  return isOther === true
+    ? `${whoIs(person)}, who ${why}: ${records}; if they do not belong here, the same command with --undo takes them back`
+    : `${whoIs(person)}: ${records}`;
+}
+
+const placeOf = ({ line, about, part }: LeftOut): string =>
+  [part, about?.column === undefined ? `line ${line}` : `"${about.column}" (line ${line})`]
+    .filter(Boolean)
+    .join(', ');

@@ -1,0 +1,270 @@
+import { renameSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { z } from 'zod';
+import {
+  categoryOf,
+  clinicalMonthOf,
+  DATE_ORDERS,
+  DAYS_SINCE,
+  IMPORT_FORMATS,
+  KEYWORDS_MAX,
+  keywordsOf,
+  RecordsError,
+  withdrawnIn,
+} from '#client/clinical';
+import type { Checkpoint, ImportAnswers, ImportItem, RejectFacts, Resource } from '#client/clinical';
+import { ClientError, withdraw } from '#client/sdk';
+import type { PhrClient, Progress, UploadRecord } from '#client/sdk';
+import { UsageError } from '../../command.ts';
+
+/** Records that are sealed and anchored before the next checkpoint is written. */
+const BATCH_RECORDS = 256;
+const BATCH_BYTES = 8 * 1024 * 1024;
+/** Rejects and duplicates that are listed one by one; all are counted. */
+const LISTED_MAX = 200;
+const CHECKPOINT_BYTES_MAX = 1024 * 1024;
+
+/** Files are read otherwise than under version 1: an import of then begins anew, and finds what it stored. */
+const checkpointSchema = z.strictObject({
+  version: z.literal(2),
+  patient: z.string().regex(/^[0-9a-f]{64}$/),
+  checkpoint: z.strictObject({
+    format: z.enum(IMPORT_FORMATS),
+    items: z.number().int().min(0),
+    fingerprint: z.string().regex(/^[0-9a-f]{16}$/),
+  }),
+  /** What was said of the file: read otherwise, it would be another one. */
+  answers: z
+    .strictObject({
+      zone: z.string(),
+      units: z.array(z.strictObject({ measure: z.string().optional(), unit: z.string() })),
+      dateOrder: z.enum(DATE_ORDERS),
+      daysSince: z.literal(DAYS_SINCE),
+      columns: z.record(z.string(), z.string()),
+      people: z.array(z.string()),
+    })
+    .partial()
+    .optional(),
+});
+
+export interface ImportReport {
+  uploaded: number;
+  /** The same reading or resource twice in this file. */
+  duplicates: number;
+  /** On the network already, byte for byte, by proof of the ledger. */
+  anchoredBefore: number;
+  /** Stored by an earlier import, and now deleted or entered in error. */
+  withdrawn: number;
+  /** By code. */
+  rejected: Record<string, number>;
+  /** The first of them, with lines. */
+  listed: { line: number; what: string; about?: RejectFacts }[];
+  /** Lines that were left out beyond those. */
+  unlisted: number;
+  bytes: number;
+  /** Newest block that holds one of the records; null when nothing was uploaded. */
+  height: number | null;
+}
+
+export const emptyReport = (): ImportReport => ({
+  uploaded: 0,
+  duplicates: 0,
+  anchoredBefore: 0,
+  withdrawn: 0,
+  rejected: {},
+  listed: [],
+  unlisted: 0,
+  bytes: 0,
+  height: null,
+});
+
+/** Where an earlier run stopped; undefined when there was none. @throws UsageError */
+export function readCheckpoint(
+  file: string,
+  patient: string,
+): (Checkpoint & { readonly answers?: ImportAnswers }) | undefined {
+  let text: string;
+  try {
+    if (statSync(file).size > CHECKPOINT_BYTES_MAX) throw new UsageError('the checkpoint is too long');
+    text = readFileSync(file, 'utf8');
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    return undefined;
+  }
+  let parsed: ReturnType<typeof checkpointSchema.safeParse>;
+  try {
+    const value: unknown = JSON.parse(text);
+    if (typeof value === 'object' && value !== null && 'version' in value && value.version === 1)
+      return undefined;
+    parsed = checkpointSchema.safeParse(value);
+  } catch {
+    throw new UsageError('the checkpoint is no checkpoint; remove it to start again');
+  }
+  if (!parsed.success) throw new UsageError('the checkpoint is no checkpoint; remove it to start again');
+  if (parsed.data.patient !== patient)
+    throw new UsageError('the checkpoint is of an import for another patient');
+  const { checkpoint, answers } = parsed.data;
+  return answers === undefined ? checkpoint : { ...checkpoint, answers: answers as ImportAnswers };
+}
+
+function writeCheckpoint(
+  file: string,
+  patient: string,
+  checkpoint: Checkpoint,
+  answers?: ImportAnswers,
+): void {
+  writeFileSync(`${file}.new`, JSON.stringify({ version: 2, patient, checkpoint, answers }), { mode: 0o600 });
+  renameSync(`${file}.new`, file);
+}
+
+function uploadOf(
+  resource: Resource,
+  bytes: Uint8Array,
+  author: string,
+  labels: readonly string[],
+): UploadRecord {
+  const category = categoryOf(resource);
+  const month = clinicalMonthOf(resource);
+  // Every lane has the same keywords, and a record's lanes share the tags that it may have.
+  const keywordsMax = Math.floor(KEYWORDS_MAX / (1 + new Set(labels).size));
+  const keywords = keywordsOf(resource, { category, month, author, keywordsMax });
+  return { resource: bytes, category, month, keywords, labels };
+}
+
+export interface ImportRun {
+  readonly client: PhrClient;
+  readonly patient: Uint8Array;
+  /** Hex of the same. */
+  readonly patientId: string;
+  /** Studies for which every record is sealed too. */
+  readonly labels?: readonly string[];
+  readonly items: AsyncIterable<ImportItem>;
+  /** Rewritten after every batch, removed at the end. */
+  readonly checkpointFile: string;
+  /** With which the items are read; kept with the place. */
+  readonly answers?: ImportAnswers;
+  readonly signal: AbortSignal;
+  /** How long to wait for a node that is away or busy. */
+  readonly patienceMs?: number;
+  /** Store anew what was erased, because an import of this file was taken back. */
+  readonly isAgain?: boolean;
+  /** Told of every record that this import stored, by its id. */
+  onStored?(ids: readonly Uint8Array[]): void;
+  /** And of the versions by which it withdrew what an earlier one stored. */
+  onWithdrawn?(versions: readonly Uint8Array[]): void;
+  onProgress?(report: ImportReport, progress: ImportProgress): void;
+}
+
+export interface ImportProgress {
+  /** Of the file: everything before is on the network, known or left out. */
+  readonly safeBytes: number;
+  /** What is done with the records that are on their way; null while the file is read. */
+  readonly step: Progress | null;
+}
+
+function countLeftOut(report: ImportReport, item: Exclude<ImportItem, { kind: 'record' }>): void {
+  const about = item.kind === 'reject' ? item.about : undefined;
+  if (item.kind === 'duplicate') report.duplicates += 1;
+  else report.rejected[item.code] = (report.rejected[item.code] ?? 0) + (about?.count ?? 1);
+  const what = item.kind === 'duplicate' ? 'duplicate' : item.code;
+  if (report.listed.length < LISTED_MAX)
+    report.listed.push({ line: item.line, what, ...(about === undefined ? {} : { about }) });
+  else report.unlisted += 1;
+}
+
+/**
+ * Uploads what an importer hands over, in batches, and keeps count in `report`, which stays true when this throws.
+ *
+ * A batch is on the ledger before its checkpoint is on the disk: after a crash between the two the next run finds
+ * that batch anchored and goes on behind it.
+ * @throws ClientError, RecordsError
+ */
+export async function runImport(run: ImportRun, report: ImportReport): Promise<void> {
+  let batch: UploadRecord[] = [];
+  let batchBytes = 0;
+  /** Items that take back what an earlier import stored. */
+  let withdrawing: ImportItem[] = [];
+  let newest: Checkpoint | undefined;
+  const authorId = Buffer.from(run.client.keys.id).toString('hex');
+  let safeBytes = 0;
+  const flush = async (): Promise<void> => {
+    if (batch.length > 0) await uploadBatch(run, report, batch, safeBytes);
+    const withdrawn = await withdraw(run.client, run.patient, withdrawing, { signal: run.signal });
+    run.onWithdrawn?.(withdrawn);
+    report.withdrawn += withdrawn.length;
+    withdrawing = [];
+    batch = [];
+    batchBytes = 0;
+    if (newest) writeCheckpoint(run.checkpointFile, run.patientId, newest, run.answers);
+    safeBytes = report.bytes;
+    run.onProgress?.(report, { safeBytes, step: null });
+  };
+  const take = (item: ImportItem): void => {
+    report.bytes = item.bytesRead;
+    newest = item.checkpoint;
+    if (withdrawnIn(item) !== undefined) withdrawing.push(item);
+    if (item.kind === 'record') {
+      batch.push(uploadOf(item.resource, item.bytes, authorId, run.labels ?? []));
+      batchBytes += item.bytes.length;
+      return;
+    }
+    countLeftOut(report, item);
+  };
+  try {
+    for await (const item of run.items) {
+      run.signal.throwIfAborted();
+      take(item);
+      if (batch.length >= BATCH_RECORDS || batchBytes >= BATCH_BYTES) await flush();
+      else run.onProgress?.(report, { safeBytes, step: null });
+    }
+  } catch (error) {
+    // A file that breaks off: what came before the break is whole, and is stored.
+    if (error instanceof RecordsError) {
+      await flush();
+      // The whole file has other items from here on: the next run goes through it anew and finds what is stored.
+      rmSync(run.checkpointFile, { force: true });
+      await refreshSummary(run);
+    }
+    throw error;
+  }
+  await flush();
+  rmSync(run.checkpointFile, { force: true });
+  await refreshSummary(run);
+}
+
+async function uploadBatch(
+  run: ImportRun,
+  report: ImportReport,
+  records: UploadRecord[],
+  safeBytes: number,
+): Promise<void> {
+  const { client, patient, signal, patienceMs } = run;
+  let sent = 0;
+  const options = {
+    signal,
+    summary: 'later' as const,
+    ...(patienceMs === undefined ? {} : { patienceMs }),
+    onProgress: (step: Progress) => {
+      if (step.what === 'anchored') sent = step.done;
+      run.onProgress?.(report, { safeBytes, step });
+    },
+  };
+  const once = client.records.uploadOnce({ patient, records, isRestoring: run.isAgain === true }, options);
+  const { uploaded, anchored } = await once.catch((error: unknown) => {
+    // This much of the batch is on the ledger; the next run finds it there.
+    report.uploaded += sent;
+    throw error;
+  });
+  report.anchoredBefore += anchored;
+  report.uploaded += uploaded.length;
+  run.onStored?.(uploaded.map(({ recordId }) => recordId));
+  for (const { height } of uploaded) report.height = Math.max(report.height ?? 0, height);
+}
+
+/** The import stands even if this fails: the summary is then marked as behind, and the next write tries again. */
+async function refreshSummary({ client, patient, signal }: ImportRun): Promise<void> {
+  try {
+    await client.emergencies.refresh(patient, { signal });
+  } catch (error) {
+    if (!(error instanceof ClientError || error instanceof RecordsError)) throw error;
+  }
+}

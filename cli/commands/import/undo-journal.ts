@@ -1,0 +1,106 @@
+import { appendFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { fromHex, toHex } from '#crypto';
+import { restore } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { UsageError } from '../../command.ts';
+import type { NamedFile } from './input-files.ts';
+
+/** Records that one erasure takes (`record.erase`). */
+const ERASED_MAX = 64;
+const UNDONE = 'undone';
+/** Before the id of a version by which an import withdrew what an earlier one had stored. */
+const WITHDRAWN = 'withdrawn';
+
+interface Note {
+  readonly patient: string;
+  readonly ids: readonly string[];
+  readonly withdrawn: readonly string[];
+  readonly wasUndone: boolean;
+}
+
+const noteOf = (file: Pick<NamedFile, 'path'>): string => `${file.path}.phr-imported`;
+
+/** What earlier imports of a file stored: the patient, then an id a line. */
+function readNote(file: Pick<NamedFile, 'path'>): Note | undefined {
+  let lines: string[];
+  try {
+    lines = readFileSync(noteOf(file), 'utf8').split('\n');
+  } catch {
+    return undefined;
+  }
+  const rows = lines.map((line) => /^(withdrawn )?([0-9a-f]{64})$/.exec(line)).slice(1);
+  const [ids, withdrawn] = [false, true].map((isWithdrawn) =>
+    rows.flatMap((row) => (row !== null && (row[1] !== undefined) === isWithdrawn ? (row[2] ?? []) : [])),
+  );
+  return {
+    patient: lines[0] ?? '',
+    ids: ids ?? [],
+    withdrawn: withdrawn ?? [],
+    wasUndone: lines[1] === UNDONE,
+  };
+}
+
+/** Notes beside the file which records came out of it, so that an import can be taken back. */
+export class ImportJournal {
+  readonly #file: string;
+  readonly #patientId: string;
+  readonly wasUndone: boolean;
+  #isFresh: boolean;
+
+  constructor(file: NamedFile, patientId: string) {
+    const note = readNote(file);
+    this.#file = noteOf(file);
+    this.#patientId = patientId;
+    this.wasUndone = note?.patient === patientId && note.wasUndone;
+    this.#isFresh = note?.patient !== patientId || note.wasUndone;
+  }
+
+  add(ids: readonly Uint8Array[], as?: typeof WITHDRAWN): void {
+    if (ids.length === 0) return;
+    try {
+      if (this.#isFresh) writeFileSync(this.#file, `${this.#patientId}\n`, { mode: 0o600 });
+      this.#isFresh = false;
+      appendFileSync(
+        this.#file,
+        ids.map((id) => `${as === undefined ? '' : `${as} `}${toHex(id)}\n`).join(''),
+      );
+    } catch {
+      // A folder that takes no files: the import is as good without its note.
+    }
+  }
+}
+
+/**
+ * Erases what imports of this file stored, and brings back what they withdrew. What else was on the network before them
+ * stays.
+ * @throws UsageError without a note, ClientError
+ */
+export async function undoImport(
+  client: PhrClient,
+  patientId: string,
+  file: NamedFile,
+  signal: AbortSignal,
+): Promise<{ readonly erased: number; readonly restored: number }> {
+  const note = readNote(file);
+  if (note === undefined || note.patient !== patientId || note.ids.length + note.withdrawn.length === 0)
+    throw new UsageError(
+      `there is nothing to take back: no note of an import of ${file.name} lies beside it`,
+    );
+  const patient = fromHex(patientId);
+  const { length: restored } = await restore(client, patient, note.withdrawn.map(fromHex), { signal });
+  const all = [...note.withdrawn, ...note.ids];
+  let erased = 0;
+  try {
+    while (erased < all.length) {
+      const ids = all.slice(erased, erased + ERASED_MAX).map(fromHex);
+      await client.erasure.erase(patient, ids, { signal });
+      erased += ids.length;
+    }
+  } finally {
+    const left = all.slice(erased);
+    const lines = [patientId, ...(left.length === 0 ? [UNDONE] : left)];
+    writeFileSync(`${noteOf(file)}.new`, `${lines.join('\n')}\n`, { mode: 0o600 });
+    renameSync(`${noteOf(file)}.new`, noteOf(file));
+  }
+  return { erased: note.ids.length, restored };
+}

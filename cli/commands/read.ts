@@ -1,0 +1,138 @@
+import { resolve } from 'node:path';
+import {
+  bannerLines,
+  bannerOf,
+  curveLines,
+  emergencyLines,
+  ENGLISH,
+  listLines,
+  othersIn,
+  phraseText,
+  recordContextOf,
+  summaryLines,
+  valueLines,
+} from '#client/clinical';
+import type { RecordContext, Wording } from '#client/clinical';
+import { EXIT, flagOption, textOption, UsageError } from '../command.ts';
+import type { CliIo, Command, CommandArgs, ExitCode } from '../command.ts';
+import { FileFault, faultText, readFhirFile } from '../files/fhir-file.ts';
+import type { FhirFile } from '../files/fhir-file.ts';
+
+type Print = (context: RecordContext, words: Wording) => string[];
+
+/** What people see of a record, by the place where they see it. */
+const VIEWS: Readonly<Record<string, { readonly title: string; readonly print: Print }>> = {
+  banner: { title: 'Above every page', print: (context, words) => bannerLines(bannerOf(context), words) },
+  list: { title: 'In the list', print: listLines },
+  values: { title: 'Newest values', print: valueLines },
+  curve: { title: 'In curves', print: curveLines },
+  emergency: { title: 'In an emergency', print: emergencyLines },
+  summary: { title: 'In the patient summary', print: summaryLines },
+};
+const NAMES = Object.keys(VIEWS);
+
+export const readCommand: Command = {
+  name: 'read',
+  summary: 'show what people will read of a FHIR file',
+  usage: `[--as ${NAMES.join('|')}] [--now <time>] [--json] <file> ...`,
+  help: `
+Prints what patients and doctors will read of FHIR R4 resources, as pages and summaries show them: to look at an export
+before it is uploaded. Without a network, a node or keys; nothing leaves this machine.
+
+A file has a Bundle or one resource, as JSON or XML, or a resource on each line (NDJSON); it may be packed with gzip.
+
+  --as <view>    ${NAMES.join(', ')}; several separated by commas; default: all
+  --now <time>   read it as of this time, e.g. 2026-12-18T12:00:00Z: for ages and what is over; default: now
+  --json         one line of JSON for each file: its name, and the lines of every view
+
+Exit codes: 0 all was read, 1 something could not be read, 2 the words on the command line do not fit.`,
+  options: { as: { type: 'string' }, now: { type: 'string' }, json: { type: 'boolean' } },
+  positionals: { min: 1, max: 10_000 },
+  run: readFiles,
+};
+
+async function readFiles({ values, positionals, io }: CommandArgs): Promise<ExitCode> {
+  const views = viewsOf(textOption(values, 'as'));
+  const nowMs = timeOf(textOption(values, 'now'));
+  const isJson = flagOption(values, 'json');
+  let isWhole = true;
+  for (const [i, name] of positionals.entries()) {
+    try {
+      const file = await readFhirFile(resolve(io.cwd, name));
+      const context = recordContextOf(file.resources, { nowMs, urls: file.urls, isOneSource: true });
+      const lines = views.map((view) => [view, VIEWS[view]?.print(context, ENGLISH) ?? []] as const);
+      io.out(
+        isJson
+          ? `${JSON.stringify({ file: name, ...Object.fromEntries(lines) })}\n`
+          : textOf(name, lines, i, positionals.length),
+      );
+      tellOthers(name, context, io);
+      isWhole = tellFaults(name, file, io) && isWhole;
+    } catch (error) {
+      if (!(error instanceof FileFault)) throw error;
+      isWhole = false;
+      if (isJson) io.out(`${JSON.stringify({ file: name, error: error.message })}\n`);
+      io.err(`${faultText(name, error)}\n`);
+    }
+  }
+  return isWhole ? EXIT.ok : EXIT.error;
+}
+
+function viewsOf(asked: string | undefined): string[] {
+  const views = asked === undefined || asked === 'all' ? NAMES : asked.split(',').map((view) => view.trim());
+  const unknown = views.find((view) => !NAMES.includes(view));
+  if (unknown !== undefined)
+    throw new UsageError(`--as takes ${NAMES.join(', ')}, not "${unknown.slice(0, 32)}"`);
+  return views;
+}
+
+function timeOf(text: string | undefined): number {
+  if (text === undefined) return Date.now();
+  const timeMs = /^\d{4}-\d{2}-\d{2}(T.*)?$/.test(text) ? Date.parse(text) : Number.NaN;
+  if (Number.isNaN(timeMs)) throw new UsageError('--now takes a time such as 2026-12-18T12:00:00Z');
+  return timeMs;
+}
+
+/** Lines of one view stand alone; several have their titles, several files their names. */
+function textOf(
+  name: string,
+  views: readonly (readonly [string, readonly string[]])[],
+  place: number,
+  files: number,
+): string {
+  const isSingle = views.length === 1;
+  const body = views.flatMap(([view, lines]) => {
+    const shown = lines.length === 0 ? ['(nothing)'] : lines;
+    return isSingle ? shown : [VIEWS[view]?.title ?? view, ...shown.map((line) => `  ${line}`), ''];
+  });
+  const head = files === 1 ? [] : [...(place > 0 && isSingle ? [''] : []), `== ${name}`];
+  return `${[...head, ...body].join('\n').trimEnd()}\n`;
+}
+
+/** A file of a birth, or of a ward: what is about others stands in the list under their names, and in no other view. */
+function tellOthers(name: string, context: RecordContext, io: CliIo): void {
+  const others = othersIn(context);
+  if (others.length === 0) return;
+  const count = others.reduce((sum, other) => sum + other.count, 0);
+  const names = others.slice(0, 5).map(({ who }) => phraseText(who, ENGLISH));
+  const more = others.length > 5 ? ` and ${others.length - 5} more` : '';
+  io.err(
+    `${name}: ${count} of its records ${count === 1 ? 'is' : 'are'} about somebody else: ${names.join(', ')}${more}\n`,
+  );
+}
+
+/** Says what of a file is not shown; false when something is not. */
+function tellFaults(name: string, { badLines, brokenLine, deleted }: FhirFile, io: CliIo): boolean {
+  if (deleted > 0)
+    io.err(
+      `${name}: not shown, because they were deleted: ${deleted} ${deleted === 1 ? 'entry' : 'entries'}\n`,
+    );
+  if (brokenLine !== undefined)
+    io.err(`${name}: the file breaks off in line ${brokenLine}; only what comes before is shown\n`);
+  if (badLines.length === 0) return brokenLine === undefined;
+  const shown = badLines.slice(0, 10).join(', ');
+  io.err(
+    `${name}: no FHIR resource in line ${shown}${badLines.length > 10 ? ` and ${badLines.length - 10} more` : ''}\n`,
+  );
+  return false;
+}

@@ -1,0 +1,150 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { CryptoError, equalBytes, rootFromRecoveryCode, toHex, unwrapRoot, wrapRoot } from '#crypto';
+import { ClientError, newRecoveryCode, reviewAccess } from '#client/sdk';
+import type { AccessReview, PhrClient, ReplacedKeys } from '#client/sdk';
+import { EXIT, flagOption, requiredOption, textOption, UsageError } from '../command.ts';
+import type { Command, CommandArgs } from '../command.ts';
+import { PASSPHRASE_CHARACTERS_MIN, readPassphrase } from '../files/passphrase-file.ts';
+import { connectPerson, PERSON_HELP, PERSON_OPTIONS, PERSON_USAGE } from '../connect.ts';
+import { readText, writeNew } from '../files/small-file.ts';
+
+/** By `facts.what` of the errors with which a replacement is refused before anything changes. */
+const REFUSALS: Readonly<Record<string, string>> = {
+  'recovery-code-used': '--code-out holds a code that this account has used: choose another file',
+  'passphrase-used': 'the new passphrase already opens this account: choose another one',
+  'not-active': 'only an active account can replace its keys',
+  'record-sealed': 'this account was recovered: get the keys to its record back first',
+  'too-many-changes': 'this account has replaced its keys as often as the ledger allows',
+};
+
+export const replaceKeysCommand: Command = {
+  name: 'replace-keys',
+  summary: 'give your account new keys, or take over an account that a hospital made for you',
+  usage: `${PERSON_USAGE} --code-out <file> --new-passphrase-file <file> [--new-account <name>] [--out <keystore>] [--json]`,
+  help: `
+Gives your account a new root key and recovery code. The old code, passphrases, passkeys, keystores and vaults stop
+working. Your records and those of your patients stay readable. Shares that you received must be given again, and a
+recovery deposit is withdrawn. A patient then sees who has access to the record.
+
+If the command is interrupted, run it again with the same options to resume it.
+${PERSON_HELP}
+  --code-out <file>          where the new recovery code goes, before anything changes; print it, then delete the file
+  --new-passphrase-file <file>  first line is the new passphrase, at least ${PASSPHRASE_CHARACTERS_MIN} characters
+  --new-account <name>       account name for the new passphrase; default: --account
+  --out <keystore>           also, or instead, write a keystore under the new passphrase
+  --json                     the result as one line of JSON`,
+  options: {
+    ...PERSON_OPTIONS,
+    'code-out': { type: 'string' },
+    'new-passphrase-file': { type: 'string' },
+    'new-account': { type: 'string' },
+    out: { type: 'string' },
+    json: { type: 'boolean' },
+  },
+  positionals: { min: 0, max: 0 },
+  async run({ values, io }) {
+    const codeFile = resolve(io.cwd, requiredOption(values, 'code-out'));
+    const passphrase = readPassphrase(resolve(io.cwd, requiredOption(values, 'new-passphrase-file')));
+    const name = textOption(values, 'new-account') ?? textOption(values, 'account');
+    const keystore = textOption(values, 'out');
+    if (name === undefined && keystore === undefined)
+      throw new UsageError('--new-account or --out is needed');
+    const isResumed = existsSync(codeFile);
+    const client = isResumed
+      ? await reconnect({ values, io }, codeFile)
+      : await connectPerson({ values, io });
+    const recoveryCode = isResumed ? codeIn(codeFile) : newRecoveryCode(client.backend);
+    if (isResumed) io.err('Resuming the replacement whose recovery code is in --code-out.\n');
+    else writeNew(codeFile, `${recoveryCode}\n`);
+    if (keystore !== undefined) await writeKeystore(resolve(io.cwd, keystore), recoveryCode, passphrase);
+    const credential = name === undefined ? undefined : { name, passphrase };
+    const replaced = await client.rotation
+      .replaceKeys(
+        { recoveryCode, credential },
+        { signal: io.signal, onProgress: ({ done, total }) => io.err(`${done} of ${total} patients\n`) },
+      )
+      .catch((error: unknown) => {
+        const refusal = error instanceof ClientError ? REFUSALS[String(error.facts['what'])] : undefined;
+        if (refusal !== undefined) throw new UsageError(refusal);
+        io.err('The keys may have changed already. Keep --code-out and run the same command again.\n');
+        throw error;
+      });
+    const self = await replaced.client.people.myself({ signal: io.signal });
+    const review =
+      self?.role === 'patient' ? await reviewAccess(replaced.client, { signal: io.signal }) : null;
+    const result = resultOf(replaced, review);
+    io.out(flagOption(values, 'json') ? `${JSON.stringify(result)}\n` : textOf(result));
+    return replaced.pending.length === 0 ? EXIT.ok : EXIT.degraded;
+  },
+};
+
+const codeIn = (file: string): string => readText(file).split(/\r?\n/)[0] ?? '';
+
+/** With the old credential while it still opens the account, and otherwise with the new code. */
+async function reconnect(args: Pick<CommandArgs, 'values' | 'io'>, codeFile: string): Promise<PhrClient> {
+  const { node, genesis, members } = args.values;
+  try {
+    const client = await connectPerson(args);
+    if (client.account.isRecoveryCode(codeIn(codeFile))) throw new UsageError(REFUSALS['recovery-code-used']);
+    await client.signIn({ signal: args.io.signal });
+    return client;
+  } catch (error) {
+    const isReplaced =
+      (error instanceof CryptoError && error.code === 'open-failed') ||
+      (error instanceof ClientError && error.api?.code === 'unauthorized');
+    if (!isReplaced) throw error;
+    const values = { node, genesis, members, 'recovery-code-file': codeFile };
+    const client = await connectPerson({ values, io: args.io });
+    if (client.keys.former === undefined) throw error;
+    return client;
+  }
+}
+
+/** A keystore of an interrupted run is kept; any other file is left alone. */
+async function writeKeystore(file: string, recoveryCode: string, passphrase: string): Promise<void> {
+  const root = rootFromRecoveryCode(recoveryCode);
+  if (!existsSync(file)) return writeNew(file, await wrapRoot({ root, passphrase }));
+  const found = await unwrapRoot({ wrapped: readFileSync(file), passphrase }).catch(() => undefined);
+  if (found === undefined || !equalBytes(found, root))
+    throw new UsageError('--out names a file that is there already: choose another name');
+}
+
+const resultOf = (
+  { client, height, isDepositWithdrawn, pending }: ReplacedKeys,
+  review: AccessReview | null,
+) => ({
+  person: toHex(client.keys.id),
+  height,
+  isDepositWithdrawn,
+  pending: pending.map(toHex),
+  access: review && {
+    ...review,
+    doctors: review.doctors.map(toHex),
+    guardians: review.guardians.map(toHex),
+    shares: review.shares.map(toHex),
+    devices: review.devices.map(toHex),
+    movingTo: review.movingTo && toHex(review.movingTo),
+  },
+});
+
+function textOf({ height, isDepositWithdrawn, pending, access }: ReturnType<typeof resultOf>): string {
+  const lines = [`Your keys were replaced in block ${height}. The new recovery code is in --code-out.`];
+  if (isDepositWithdrawn) lines.push('The recovery deposit held your old keys and was withdrawn.');
+  for (const id of pending) lines.push(`Not yet sealed to the new keys, but still readable: patient ${id}`);
+  if (access !== null) {
+    const rows = (label: string, values: readonly (string | null)[]): string[] =>
+      (values.length === 0 ? [null] : values).map((value) => `  ${label.padEnd(18)}${value ?? 'none'}`);
+    lines.push(
+      'Whoever had the old keys could have set these up. End what you do not recognize:',
+      ...rows('doctor', access.doctors),
+      ...rows('guardian', access.guardians),
+      ...rows('share with', access.shares),
+      ...rows('device', access.devices),
+      ...rows('emergency access', [access.hasEmergencyAccess ? 'on' : 'off']),
+      ...rows('move to', [access.movingTo]),
+      ...rows('e-mail to', [access.mailAddress]),
+    );
+  }
+  return `${lines.join('\n')}\n`;
+}

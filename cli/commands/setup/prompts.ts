@@ -1,0 +1,156 @@
+import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { resolve } from 'node:path';
+import { ConfigError, parseConfig } from '#node/config';
+import { textOption, textsOption, UsageError } from '../../command.ts';
+import type { CliIo, OptionValues } from '../../command.ts';
+import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership/institution-entry.ts';
+import { readPassphrase } from '../../files/passphrase-file.ts';
+
+/** What `phr setup` has to know of a new node. */
+export interface Answers {
+  name: string;
+  directory: string;
+  /** Where the other institutions reach the node: a name, an IP address, or a whole address. */
+  announce: string;
+  /** What people type to reach the pages; undefined: from this machine only. */
+  publicOrigin: string | undefined;
+  /** Files with the public keys of administrators. */
+  administrators: string[];
+  /** One for each administrator whose keys are made here. */
+  passphraseFiles: string[];
+}
+
+interface Question {
+  option: string;
+  /** One line: what it is for, and what to know before answering. */
+  text: string;
+  /** The answer of an empty line; without it there must be one. */
+  otherwise?: string;
+  /** What is wrong with an answer. */
+  faultOf(answer: string): string | undefined;
+}
+
+const ADMINISTRATORS_MIN = 2;
+const ADDRESS = /^\/(?:dns[46]?|ip[46])\/[^/\s]+\/tcp\/[0-9]{1,5}$/;
+const HOST_NAME = /^(?!-)[a-z0-9-]+(?:\.[a-z0-9-]+)*$/i;
+
+/** Takes what the flags say and asks for the rest; where nobody can be asked, a missing flag is an error. */
+export async function answersOf(io: CliIo, values: OptionValues): Promise<Answers> {
+  const answer = (question: Question): Promise<string> => answerTo(io, values, question);
+  const name = await answer({
+    option: 'name',
+    text: 'Short name of the institution, which all others see: lowercase letters, digits, hyphens',
+    faultOf: (text) => configFault({ name: text }),
+  });
+  const directory = await answer({
+    option: 'dir',
+    text: 'Folder for the key, the configuration and the data; a new one',
+    otherwise: 'node',
+    faultOf: (text) =>
+      existsSync(resolve(io.cwd, text, 'config.json')) ? `${text} has a node already` : undefined,
+  });
+  const announce = await answer({
+    option: 'announce',
+    text: 'Name or IP address under which the others reach this machine. It cannot be changed later: prefer a name',
+    faultOf: (text) =>
+      ADDRESS.test(text) || isIP(text) !== 0 || HOST_NAME.test(text)
+        ? undefined
+        : 'expected a name, an IP address, or /dns4/<name>/tcp/<port>',
+  });
+  const publicOrigin = await answer({
+    option: 'public-origin',
+    text: 'Address that people type for the pages, such as https://phr.hospital.example; a TLS proxy serves it, or with --tls the node (Enter: this machine only)',
+    otherwise: '',
+    faultOf: (text) =>
+      text === '' ? undefined : configFault({ api: { port: 7401, behindProxy: true, publicOrigin: text } }),
+  });
+  return {
+    name,
+    directory: resolve(io.cwd, directory),
+    announce,
+    publicOrigin: publicOrigin === '' ? undefined : publicOrigin,
+    ...(await administratorsOf(io, values)),
+  };
+}
+
+async function administratorsOf(
+  io: CliIo,
+  values: OptionValues,
+): Promise<Pick<Answers, 'administrators' | 'passphraseFiles'>> {
+  const keysIn = (file: string): string => readJsonFile(resolve(io.cwd, file), publicKeysTextSchema).sign;
+  const administrators = textsOption(values, 'administrator');
+  const passphraseFiles = textsOption(values, 'passphrase-file');
+  while (administrators.length + passphraseFiles.length < ADMINISTRATORS_MIN) {
+    const number = administrators.length + passphraseFiles.length + 1;
+    if (io.ask === undefined)
+      throw new UsageError(
+        'two administrators decide about accounts: name each by --administrator or --passphrase-file',
+      );
+    const file = await answerTo(
+      io,
+      {},
+      {
+        option: 'administrator',
+        text: `Administrator ${number} of two, who decide about accounts: file with the public keys (Enter: make the keys here)`,
+        otherwise: '',
+        faultOf: (text) => (text === '' ? undefined : faultIn(() => keysIn(text))),
+      },
+    );
+    if (file !== '') {
+      administrators.push(file);
+      continue;
+    }
+    passphraseFiles.push(
+      await answerTo(
+        io,
+        {},
+        {
+          option: 'passphrase-file',
+          text: 'File whose first line is the passphrase of this administrator, who types it alone',
+          faultOf: (text) => faultIn(() => readPassphrase(resolve(io.cwd, text))),
+        },
+      ),
+    );
+  }
+  for (const file of passphraseFiles) readPassphrase(resolve(io.cwd, file));
+  if (new Set(administrators.map(keysIn)).size < administrators.length)
+    throw new UsageError('one administrator is named twice, and two have to agree');
+  return { administrators, passphraseFiles };
+}
+
+async function answerTo(
+  { ask, err }: CliIo,
+  values: OptionValues,
+  { option, text, otherwise, faultOf }: Question,
+): Promise<string> {
+  const given = textOption(values, option) ?? (ask === undefined ? otherwise : undefined);
+  if (given !== undefined) {
+    const fault = faultOf(given);
+    if (fault !== undefined) throw new UsageError(`--${option}: ${fault}`);
+    return given;
+  }
+  if (ask === undefined) throw new UsageError(`--${option} is missing`);
+  for (;;) {
+    const answer = (await ask(`${text}${otherwise ? ` [${otherwise}]` : ''}: `)).trim() || (otherwise ?? '');
+    const fault = faultOf(answer);
+    if (fault === undefined) return answer;
+    err(`  ${fault}\n`);
+  }
+}
+
+const configFault = (fields: object): string | undefined =>
+  faultIn(() =>
+    parseConfig({ name: 'north', listen: ['/ip4/0.0.0.0/tcp/7400'], api: { port: 7401 }, ...fields }, '/'),
+  );
+
+function faultIn(check: () => unknown): string | undefined {
+  try {
+    check();
+    return undefined;
+  } catch (error) {
+    if (error instanceof ConfigError) return error.issues.join('; ');
+    if (error instanceof UsageError || error instanceof EntryError) return error.message;
+    throw error;
+  }
+}

@@ -1,0 +1,47 @@
+import { API_PREFIX, statusSchema } from '#client/sdk';
+import type { NodeStatus } from '#client/sdk';
+import type { Config } from '#node/config';
+
+const STATUS_BYTES_MAX = 256 * 1024;
+
+/** Why a node gave no usable status. */
+export type StatusFailure = 'not-reachable' | 'not-a-node' | 'timeout';
+
+export type StatusAnswer = { ok: true; status: NodeStatus } | { ok: false; reason: StatusFailure };
+
+/** Where this machine reaches a node's API: one that listens on every address answers under the names of loopback. */
+export function apiUrlOf({ api: { host, port } }: Config): string {
+  const name = host === '0.0.0.0' || host === '::' || host === '::1' ? 'localhost' : host;
+  return `http://${name.includes(':') ? `[${name}]` : name}:${port}`;
+}
+
+/**
+ * Asks a node for its status once.
+ *
+ * @param apiUrl e.g. `http://127.0.0.1:7401`
+ * @returns the checked status, or why there is none; never throws
+ */
+export async function readStatus(
+  apiUrl: string,
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<StatusAnswer> {
+  const limit = AbortSignal.timeout(timeoutMs);
+  try {
+    const ask = (path: string): Promise<Response> =>
+      fetch(`${apiUrl}${API_PREFIX}${path}`, {
+        signal: signal === undefined ? limit : AbortSignal.any([limit, signal]),
+        redirect: 'error',
+      });
+    const detailed = await ask('/status/details');
+    // Release 0.1.0 has no details.
+    const response = detailed.status === 404 ? await ask('/status') : detailed;
+    const text = await response.text();
+    if (!response.ok || text.length > STATUS_BYTES_MAX) return { ok: false, reason: 'not-a-node' };
+    const parsed = statusSchema.safeParseAnswer(JSON.parse(text));
+    return parsed.success ? { ok: true, status: parsed.data } : { ok: false, reason: 'not-a-node' };
+  } catch (error) {
+    if (limit.aborted) return { ok: false, reason: 'timeout' };
+    return { ok: false, reason: error instanceof SyntaxError ? 'not-a-node' : 'not-reachable' };
+  }
+}

@@ -1,0 +1,105 @@
+#!/usr/bin/env node
+import process from 'node:process';
+import { createInterface } from 'node:readline/promises';
+import { runCli } from './index.ts';
+import type { StartNode } from './index.ts';
+import { dataLayout } from '#node/config';
+
+/** The composition root: the one place that knows every room. Loaded by `phr start` alone. */
+const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
+  const [native, dashboards, { createLogger, systemClock }, { createNode }, { DiskSpace }] =
+    await Promise.all([
+      import('#crypto/native'),
+      import('#dashboard'),
+      import('#node/runtime'),
+      import('#node/node.ts'),
+      import('#storage'),
+    ]);
+  // Whatever the node writes is for its own user: wrapped keys of people, pseudonyms, the ledger.
+  process.umask(0o077);
+  const logger = createLogger({ level: config.logLevel, name: config.name });
+  const backend = await native.createNativeBackend();
+  const node = await createNode({ config, genesis, nodeRoot, backend, logger });
+  const disk = new DiskSpace(config.dataDir);
+  const monitor =
+    config.monitor &&
+    dashboards.createMonitor({
+      ...config.monitor,
+      services: node.services,
+      freeBytes: () => disk.freeBytes(),
+      certificateExpiresAtMs: () => dashboard.certificateExpiresAtMs(),
+      mailFigures: () => dashboard.mailFigures(),
+      clock: systemClock,
+      logger,
+    });
+  const dashboard = dashboards.createDashboard({
+    services: node.services,
+    backend,
+    host: config.api.host,
+    port: config.api.port,
+    name: config.name,
+    behindProxy: config.api.behindProxy,
+    trustedNetworks: config.api.trustedNetworks ?? [],
+    ...(config.api.tls && { tls: config.api.tls }),
+    ...(config.api.publicOrigin === undefined ? {} : { publicOrigin: config.api.publicOrigin }),
+    accountsFile: dataLayout(config.dataDir).accounts,
+    ...(config.mail && { mail: config.mail }),
+    ...(monitor && { answered: monitor.answered }),
+    clock: systemClock,
+    logger,
+  });
+  return {
+    dashboardUrl: config.api.publicOrigin ?? `http://${config.name}.localhost:${config.api.port}`,
+    failure: node.failure,
+    start: async () => {
+      await node.start();
+      await dashboard.start();
+      await monitor?.start();
+    },
+    stop: async () => {
+      await monitor?.stop();
+      await dashboard.stop();
+      await node.stop();
+    },
+  };
+};
+
+// `phr status | head`: whoever reads has had enough.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error;
+  process.exit(0);
+});
+
+const ended = new AbortController();
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
+async function ask(question: string): Promise<string> {
+  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  // The terminal turns Ctrl-C into a key while a line is typed.
+  lines.once('SIGINT', () => ended.abort());
+  try {
+    return await lines.question(question, { signal: ended.signal });
+  } finally {
+    lines.close();
+  }
+}
+const io = {
+  out: (text: string) => void process.stdout.write(text),
+  err: (text: string) => void process.stderr.write(text),
+  get columns() {
+    return process.stderr.isTTY ? process.stderr.columns : undefined;
+  },
+  ask: process.stdin.isTTY && process.stderr.isTTY ? ask : undefined,
+  cwd: process.cwd(),
+  signal: ended.signal,
+};
+async function main(): Promise<void> {
+  process.exitCode = await runCli(process.argv.slice(2), io, startNode);
+  // A pipe takes 64 KiB at a time, and what is left would end with the process.
+  await Promise.all(
+    [process.stdout, process.stderr].map((stream) => new Promise((done) => stream.write('', done))),
+  );
+  // A library's timer or socket must not keep a stopped node's process alive.
+  process.exit();
+}
+// Not awaited here: a part that is loaded later and imports this file would wait for ever.
+void main();

@@ -1,0 +1,121 @@
+import { ClientError, ledgerRefusalOf } from '#client/sdk';
+import { nodeVersion } from '#node/version.ts';
+import { auditCommand } from './commands/audit/command.ts';
+import { backupCommand } from './commands/backup/command.ts';
+import { checkCommand } from './commands/check/command.ts';
+import { runCommandLine } from './command-line.ts';
+import type { CommandLine } from './command-line.ts';
+import { EXIT } from './command.ts';
+import type { CliIo, ExitCode } from './command.ts';
+import { compactCommand } from './commands/compact.ts';
+import { configCommand } from './commands/config.ts';
+import { dashboardCommand } from './commands/dashboard.ts';
+import { devnetCommand } from './commands/devnet.ts';
+import { doctorCommand } from './commands/doctor/command.ts';
+import { emergencyCommand } from './commands/emergency.ts';
+import { explanationOf } from './errors/guide.ts';
+import { explainCommand } from './commands/explain.ts';
+import { exportCommand } from './commands/export/command.ts';
+import { fhirCommand } from './commands/fhir/command.ts';
+import { gatewayCommand } from './commands/gateway.ts';
+import { genesisCommand } from './commands/genesis.ts';
+import { importCommand } from './commands/import/command.ts';
+import { initCommand } from './commands/init.ts';
+import { keysCommand } from './commands/keys.ts';
+import { memberCommand } from './commands/member.ts';
+import { moveCommand } from './commands/move.ts';
+import { openCommand } from './commands/open.ts';
+import { readCommand } from './commands/read.ts';
+import { replaceKeysCommand } from './commands/replace-keys.ts';
+import { setupCommand } from './commands/setup/command.ts';
+import { startCommand } from './commands/start.ts';
+import type { StartNode } from './commands/start.ts';
+import { statusCommand } from './commands/status.ts';
+import { uploadCommand } from './commands/upload.ts';
+
+/**
+ * Runs `phr`.
+ *
+ * @param argv the words after the program's name
+ * @param startNode makes the node of `phr start`; only that command calls it
+ * @returns the exit code: 0 ok, 1 error, 2 usage, 3 degraded, 4 unavailable, 130 stopped; never throws
+ */
+export function runCli(argv: readonly string[], io: CliIo, startNode: StartNode): Promise<ExitCode> {
+  return runCommandLine(phrCommandLine(startNode), argv, io);
+}
+
+export function phrCommandLine(startNode: StartNode): CommandLine {
+  return {
+    program: 'phr',
+    about: 'phr: one institution’s node of PHR Mesh.',
+    version: nodeVersion,
+    commands: [
+      setupCommand,
+      keysCommand,
+      replaceKeysCommand,
+      initCommand,
+      genesisCommand,
+      memberCommand,
+      moveCommand,
+      dashboardCommand,
+      startCommand(startNode),
+      statusCommand,
+      checkCommand,
+      configCommand,
+      doctorCommand,
+      backupCommand,
+      compactCommand,
+      auditCommand,
+      emergencyCommand,
+      importCommand,
+      exportCommand,
+      uploadCommand,
+      openCommand,
+      gatewayCommand,
+      fhirCommand,
+      readCommand,
+      explainCommand,
+      devnetCommand,
+    ],
+    describeError,
+    exitCodeFor,
+  };
+}
+
+/** The node is away or busy, or alone. */
+const AWAY: ReadonlySet<string> = new Set([
+  'unreachable',
+  'timed-out',
+  'unavailable',
+  'no-quorum',
+  'rate-limited',
+]);
+
+/** Code, what it means and what to do. Messages of unknown errors are shown: they come from this machine. */
+export function describeError(error: unknown): string {
+  if (!(error instanceof Error)) return 'an unknown failure';
+  // What the ledger refused says more than that a node did.
+  const refusal = ledgerRefusalOf(error);
+  const api = error instanceof ClientError ? error.api : undefined;
+  const said: unknown = refusal ?? api?.code ?? ('code' in error ? error.code : undefined);
+  // Every command signs in by itself, and again when a session ended: what is refused is the key.
+  const code = said === 'unauthorized' ? 'person-key-unknown' : said;
+  const explanation = typeof code === 'string' ? explanationOf(code) : undefined;
+  if (explanation === undefined) return error.message;
+  const message = `${error.message}${refusal === undefined ? factsOf(error) : ` (${refusal})`}`;
+  const safe = api === undefined || refusal !== undefined ? '' : ` ${explanation.safe}`;
+  return `${message}\n  ${explanation.meaning}${safe} ${explanation.action}`;
+}
+
+/** What passes by itself is another code: a script can try again. */
+function exitCodeFor(error: unknown): ExitCode {
+  const code = error instanceof ClientError ? (error.api?.code ?? error.code) : undefined;
+  return code !== undefined && AWAY.has(code) ? EXIT.unavailable : EXIT.error;
+}
+
+/** What an error says beside its code: ids, counts, addresses; '' when it has no facts. */
+function factsOf(error: Error): string {
+  if (!('facts' in error) || typeof error.facts !== 'object' || error.facts === null) return '';
+  const facts = Object.entries(error.facts).map(([name, value]) => `${name} ${String(value)}`);
+  return facts.length === 0 ? '' : ` (${facts.join(', ')})`;
+}

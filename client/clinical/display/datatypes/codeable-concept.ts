@@ -1,0 +1,283 @@
+import { at, entryOf, isObject, objectsOf, textOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import { vitalSignOf } from '../../vitals/vital-sign-codes.ts';
+import { isEmpty, joined, say } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+import type { Word } from '../english.ts';
+
+const TRANSLATION = 'http://hl7.org/fhir/StructureDefinition/translation';
+const LOINC = 'http://loinc.org';
+
+/** What people call a code system: a code without a name says nothing until one knows whose it is. */
+const SYSTEMS: readonly (readonly [RegExp, string])[] = [
+  // By their addresses, or by the object identifiers that older systems send.
+  [/loinc\.org|113883\.6\.1$/, 'LOINC'],
+  [/snomed\.info\/sct|113883\.6\.96$/, 'SNOMED CT'],
+  [/rxnorm|113883\.6\.88$/i, 'RxNorm'],
+  [/icd-?10-?cm|113883\.6\.90$/i, 'ICD-10-CM'],
+  [/icd-?10-?pcs/i, 'ICD-10-PCS'],
+  [/icd-?10-?gm/i, 'ICD-10-GM'],
+  [/icd-?10|2\.16\.840\.1\.113883\.6\.3$/i, 'ICD-10'],
+  [/icd-?11|id\.who\.int\/icd/i, 'ICD-11'],
+  [/icd-?9|113883\.6\.10[34]$/i, 'ICD-9'],
+  [/icd-?o/i, 'ICD-O'],
+  [/\batc\b|whocc|113883\.6\.73$/i, 'ATC'],
+  [/sid\/cvx|113883\.12\.292$/, 'CVX'],
+  [/sid\/ndc|113883\.6\.69$/, 'NDC'],
+  [/icpc/i, 'ICPC'],
+  [/fdasis|unii|113883\.4\.9$/i, 'UNII'],
+  [/ama-assn\.org\/go\/cpt/, 'CPT'],
+  [/hcpcs/i, 'HCPCS'],
+  [/dicom/i, 'DICOM'],
+  [/orpha/i, 'ORPHA'],
+  [/human-phenotype|purl\.obolibrary\.org\/obo\/hp/i, 'HPO'],
+  [/edqm/i, 'EDQM'],
+  [/ndfrt/i, 'NDF-RT'],
+  [/pzn/i, 'PZN'],
+  [/dmd|dm\+d/i, 'dm+d'],
+  [/ccam|250\.1\.213\.2\.5$/i, 'CCAM'],
+  [/ucd|250\.1\.213\.2\.3\.4$/i, 'UCD'],
+];
+
+/** Codes of FHIR itself, of HL7 and of this network are words with hyphens; others have their place in our own words. */
+const SPEAKING = /^https?:\/\/(hl7\.org\/fhir|terminology\.hl7\.org)\/|^urn:phr-mesh:category$/;
+
+/** SNOMED CT codes that say which side, and are often all that a body site has. */
+const SIDES: Readonly<Record<string, Word>> = {
+  '7771000': 'left',
+  '24028007': 'right',
+  '51440002': 'both-sides',
+  '419161000': 'left',
+  '419465000': 'right',
+};
+
+/** Codes of results that many laboratories send without a word beside them. */
+const RESULTS: Readonly<Record<string, Word>> = {
+  POS: 'positive',
+  NEG: 'negative',
+  DET: 'detected',
+  ND: 'not-detected',
+  IND: 'indeterminate',
+  R: 'resistant',
+  S: 'susceptible',
+  I: 'intermediate',
+};
+
+/** HL7's codes of a visit's class, which most systems send alone. */
+const VISITS: Readonly<Record<string, Word>> = {
+  AMB: 'visit.AMB',
+  IMP: 'visit.IMP',
+  ACUTE: 'visit.IMP',
+  NONAC: 'visit.IMP',
+  EMER: 'visit.EMER',
+  HH: 'visit.HH',
+  VR: 'visit.VR',
+};
+
+const PANELS: Readonly<Record<string, Word>> = {
+  '85354-9': 'sign.85354-9',
+  '82810-3': 'section.pregnancy',
+  '882-1': 'section.blood-group',
+  '59284-0': 'consent',
+};
+
+/** LOINC: antibodies against the red cells of others, searched for or identified. */
+export const RED_CELL_ANTIBODIES: readonly string[] = ['890-4', '888-8', '20977-8'];
+
+const DIRECTIVES: Readonly<Record<string, Word>> = {
+  dnr: 'no-resuscitation',
+  acd: 'advance-directive',
+  hcd: 'advance-directive',
+  adr: 'advance-directive',
+};
+
+/** Codes that are often sent without a name and have a word of ours, by their systems. */
+const OWN_WORDS: readonly (readonly [RegExp, Readonly<Record<string, Word>>])[] = [
+  [/loinc\.org$/, PANELS],
+  [/^$|ObservationInterpretation|v2[-/]0078/, RESULTS],
+  [/^$|consentcategorycodes|consentscope/, DIRECTIVES],
+  [/^$|v3-ActCode$/, VISITS],
+  [/snomed\.info\/sct$/, SIDES],
+];
+
+/** The text of a primitive in another language (FHIR's translation extension). */
+function translationOf(primitive: unknown, language: string): string | undefined {
+  for (const { extension } of objectsOf(primitive)) {
+    for (const translation of objectsOf(extension).filter(({ url }) => url === TRANSLATION)) {
+      const parts = objectsOf(translation['extension']);
+      const tag = parts.find(({ url }) => url === 'lang');
+      const content = parts.find(({ url }) => url === 'content');
+      if (textOf(tag?.['valueCode'] ?? tag?.['valueString'])?.slice(0, 2) === language)
+        return filled(content?.['valueString'] ?? content?.['valueMarkdown']);
+    }
+  }
+  return undefined;
+}
+
+/** What a CDA document said, beside a code that its converter could not name; `#med1` is only the place of it. */
+function originalText(concept: JsonObject, codings: readonly JsonObject[]): string | undefined {
+  return writtenBeside([
+    concept,
+    ...codings,
+    concept['_text'],
+    ...codings.flatMap((coding) => [coding['_display'], coding['_code']]),
+  ]);
+}
+
+/** The text that extensions of these elements keep. */
+export function writtenBeside(texts: readonly unknown[]): string | undefined {
+  const extensions = texts.flatMap((one) => objectsOf(at(one, 'extension')));
+  const isText = (one: JsonObject): boolean =>
+    /originalText$|rendered-value$/i.test(textOf(one['url']) ?? '') || one['url'] === 'content';
+  return [...extensions, ...extensions.flatMap(({ extension }) => objectsOf(extension))]
+    .filter(isText)
+    .map((one) => filled(one['valueString'] ?? one['valueMarkdown']))
+    .find((text) => text !== undefined && !text.startsWith('#'));
+}
+
+/** A text with something in it. */
+export const filled = (value: unknown): string | undefined => {
+  const text = textOf(value)?.replaceAll(/\s+/g, ' ').trim();
+  return text === '' ? undefined : text;
+};
+
+/** What SNOMED CT puts behind its names to tell its own kinds of entries apart. */
+const TAG =
+  / \((disorder|finding|procedure|situation|substance|event|organism|person|attribute|specimen|product|observable entity|qualifier value|severity modifier|body structure|morphologic abnormality|medicinal product( form)?|clinical drug|physical object|regime\/therapy|record artifact|unit of presentation|dose form|assessment scale|tumor staging|occupation|environment|specialty|cell|navigational concept)\)$/i;
+
+/** A term without them: `Hypertensive disorder (disorder)` is one. */
+export function plainTerm(term: string): string {
+  // `213020009 | Allergy to egg protein |` is how SNOMED CT writes a code with its name.
+  const plain = term
+    .replace(/^\d{6,18}\s*\|\s*([^|]+?)\s*\|?$/, '$1')
+    .replace(TAG, '')
+    // Some programs leave the markup of their pages in it.
+    .replaceAll(/(?:\s*<\/?(?:span|br|p|b|i|u|div|font|strong|em|li|ul)\b[^<>]*>)+\s*/gi, ' ')
+    .trim();
+  return plain === term || plain === '' ? term : plainTerm(plain);
+}
+
+/** A code as a person can look it up. */
+function codeName({ system, code }: JsonObject): Phrase {
+  const value = filled(code);
+  if (value === undefined) return '';
+  const url = textOf(system) ?? '';
+  const sign = url === LOINC ? vitalSignOf(value) : undefined;
+  if (sign !== undefined) return say(`sign.${sign.code}` as Word);
+  if (url === LOINC && RED_CELL_ANTIBODIES.includes(value)) return say('red-cell-antibodies');
+  const word = OWN_WORDS.flatMap(([systems, words]) =>
+    systems.test(url) ? (entryOf(words, value) ?? []) : [],
+  )[0];
+  // A letter without a system may mean anything.
+  if (word !== undefined && (url !== '' || value.length > 1)) return say(word);
+  const known = SYSTEMS.find(([pattern]) => pattern.test(url));
+  if (known !== undefined) return `${known[1]} ${value}`;
+  // A code that is a word says itself what it means.
+  const isWord = /^[a-z]{4,}(-[a-z]+)*$/.test(value) || (SPEAKING.test(url) && /^[a-z][a-z-]+$/.test(value));
+  if (url === '' || isWord) return value.replaceAll('-', ' ');
+  return `${value} (${url.replace(/^.*[/:](?=[^/:]+$)/, '')})`;
+}
+
+/**
+ * The name of a CodeableConcept, of a Coding, or of the bare string that some systems send: in the reader's language
+ * when it has one, else as it was written, else the display of any of its codes, else code system and code.
+ * '' when there is nothing.
+ */
+export function nameOf(value: unknown, language: string): Phrase {
+  if (typeof value === 'string') return filled(value) ?? '';
+  const [concept] = objectsOf(value);
+  if (concept === undefined) return '';
+  if (isObject(concept['concept'])) return nameOf(concept['concept'], language);
+  const codings = objectsOf(concept['coding'] ?? (concept['code'] === undefined ? undefined : concept));
+  const text = filled(concept['text']);
+  const translated =
+    translationOf(concept['_text'], language) ??
+    codings.map((coding) => translationOf(coding['_display'], language)).find((name) => name !== undefined);
+  // Some systems repeat the code as text, which helps nobody who has a name beside it.
+  const isCode = codings.some(({ code }) => code === text);
+  const preferred = codings.toSorted(
+    (a, b) => Number(b['userSelected'] === true) - Number(a['userSelected'] === true),
+  );
+  const display = preferred.map((coding) => filled(coding['display'])).find((name) => name !== undefined);
+  const written = isCode ? undefined : text;
+  const name = translated ?? written ?? display ?? originalText(concept, codings);
+  if (name !== undefined) return plainTerm(name);
+  if (codings[0] !== undefined) return firstName(preferred);
+  // National profiles keep some codes in an extension of an empty concept.
+  return (
+    text ?? joined(objectsOf(concept['extension']).map((extension) => extensionText(extension, language)))
+  );
+}
+
+const extensionText = (extension: JsonObject, language: string): Phrase =>
+  nameOf(
+    extension['valueCodeableConcept'] ??
+      extension['valueCoding'] ??
+      extension['valueCode'] ??
+      extension['valueString'],
+    language,
+  );
+
+const firstName = (codings: readonly JsonObject[]): Phrase =>
+  codings.map(codeName).find((name) => typeof name !== 'string') ??
+  codings.map(codeName).find((n) => n !== '') ??
+  '';
+
+/** A code that nobody gave a name: `RxNorm 1191`. */
+export const isBareCode = (name: Phrase): boolean =>
+  typeof name === 'string' &&
+  (SYSTEMS.some(
+    ([, system]) => name.startsWith(`${system} `) && /^[\w.-]*\d[\w.-]*$/.test(name.slice(system.length + 1)),
+  ) ||
+    /^\S*\d\S* \([^ ]+\)$/.test(name));
+
+/** Every name of a list of concepts. */
+export const namesOf = (value: unknown, language: string): Phrase[] =>
+  (Array.isArray(value) ? value : [value])
+    .map((one) => nameOf(one, language))
+    .filter((name) => !isEmpty(name));
+
+const SIDE_LETTERS: Readonly<Record<string, Word>> = { L: 'left', R: 'right', B: 'both-sides' };
+
+/** Extensions of a concept or of its codes: national profiles keep there what turns a code around. */
+export const extensionsOf = (concept: unknown, url: RegExp): JsonObject[] =>
+  (isObject(concept) ? [concept, ...objectsOf(concept['coding'])] : [])
+    .flatMap(({ extension }) => objectsOf(extension))
+    .filter((extension) => url.test(textOf(extension['url']) ?? ''));
+
+/** The side that stands in such an extension. */
+export const sideOf = (concept: unknown, language: string): Phrase =>
+  joined(
+    extensionsOf(concept, /lateral|side|seite/i).map((extension) => {
+      const code = codeOf(extension['valueCoding']);
+      const side = entryOf(SIDE_LETTERS, code);
+      return side === undefined ? extensionText(extension, language) : say(side);
+    }),
+  );
+
+/** A body site with its side, which some write as a second code or as an extension beside the first. */
+export function siteOf(value: unknown, language: string): Phrase {
+  const sites = (Array.isArray(value) ? value : [value]).map((site: unknown) => {
+    const codings = objectsOf(isObject(site) ? site['coding'] : undefined);
+    const sides = codings.flatMap(({ code }) => {
+      const side = entryOf(SIDES, textOf(code) ?? '');
+      return side === undefined || codings.length < 2 ? [] : [say(side)];
+    });
+    return joined([nameOf(site, language), ...sides, sideOf(site, language)]);
+  });
+  return joined(sites);
+}
+
+/** The codes of a concept, also when only a string was sent for it. */
+export function codesOf(value: unknown): string[] {
+  if (typeof value === 'string') return [value.trim()];
+  if (Array.isArray(value)) return value.flatMap(codesOf);
+  if (!isObject(value)) return [];
+  const codes = objectsOf(value['coding'] ?? (value['code'] === undefined ? undefined : value));
+  const found = codes.flatMap(({ code }) => textOf(code)?.trim() ?? []);
+  return found.length > 0
+    ? found
+    : [textOf(value['text'])?.trim().toLowerCase() ?? ''].filter((text) => text !== '');
+}
+
+export const codeOf = (value: unknown): string => codesOf(value)[0] ?? '';

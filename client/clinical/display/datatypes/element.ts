@@ -1,0 +1,129 @@
+import { isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import { codesOf, filled, nameOf } from './codeable-concept.ts';
+import { currentNameOf } from './person.ts';
+import { eachOnce, isEmpty, joined, say } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+import type { ReadTime } from '../types.ts';
+import type { RecordContext } from '../record-context.ts';
+import { choiceText, periodText, quantityText, ratioText } from './value.ts';
+
+const DATE = /^\d{4}(-\d\d(-\d\d(T[\d:.]+(Z|[+-]\d\d:\d\d)?)?)?)?$/;
+const NAMES = [
+  'code',
+  'medicationCodeableConcept',
+  'vaccineCode',
+  'title',
+  'type',
+  'description',
+  'deviceName',
+];
+
+/** Whom or what a reference means: as it says itself, else by the name of what it leads to; '' for a bare id. */
+export function referenceText(reference: unknown, from: JsonObject, context: RecordContext): Phrase {
+  const display = isObject(reference) ? filled(reference['display']) : undefined;
+  if (display !== undefined) return display;
+  const found = context.resolve(reference, from);
+  if (found === undefined) return '';
+  if (found['name'] !== undefined)
+    return currentNameOf(found, context.nowMs) || (filled(found['name']) ?? '');
+  // Some write "no medication" as a finding about an assertion.
+  if (found.resourceType === 'Observation' && codesOf(found['code']).includes('ASSERTION'))
+    return nameOf(found['valueCodeableConcept'], context.language);
+  if (isObject(found['practitioner'])) return referenceText(found['practitioner'], found, context);
+  return NAMES.map((member) => nameOf(found[member], context.language)).find((name) => !isEmpty(name)) ?? '';
+}
+
+/** Any element in words, by its shape: FHIR's data types can be told apart so. */
+function elementText(value: unknown, from: JsonObject, context: RecordContext): Phrase {
+  const { language } = context;
+  if (typeof value === 'string')
+    return DATE.test(value) && value.length > 4 ? { date: value } : (filled(value) ?? '');
+  if (typeof value === 'number') return quantityText(value);
+  if (typeof value === 'boolean') return choiceText({ valueBoolean: value }, 'value', language);
+  if (!isObject(value)) return '';
+  if (value['reference'] !== undefined || (value['display'] !== undefined && value['code'] === undefined))
+    return referenceText(value, from, context);
+  if (value['coding'] !== undefined) return nameOf(value, language);
+  if (value['family'] !== undefined || value['given'] !== undefined)
+    return currentNameOf({ name: value }, context.nowMs);
+  if (value['numerator'] !== undefined) return ratioText(value);
+  if (value['low'] !== undefined || value['high'] !== undefined)
+    return choiceText({ valueRange: value }, 'value', language);
+  if (value['start'] !== undefined || value['end'] !== undefined) return periodText(value);
+  // A number to call or an identifier is no quantity.
+  if (value['currency'] !== undefined) return choiceText({ valueMoney: value }, 'value', language);
+  if (typeof value['value'] === 'string' && value['unit'] === undefined) return filled(value['value']) ?? '';
+  if (value['value'] !== undefined) return quantityText(value);
+  if (value['line'] !== undefined || value['city'] !== undefined)
+    return (
+      filled(value['text']) ??
+      joined([...[value['line']].flat(), value['postalCode'], value['city'], value['country']].map(filled))
+    );
+  return nameOf(
+    filled(value['text']) === undefined ? (value['title'] ?? value['name'] ?? value) : value,
+    language,
+  );
+}
+
+/** Everything along a path of members, e.g. `activity.detail.code`; `value[x]` takes any type. */
+export function elementsAt(resource: JsonObject, path: string, context: RecordContext): Phrase[] {
+  const steps = path.split('.');
+  const last = steps.pop() ?? '';
+  let here = [resource];
+  for (const step of steps) here = here.flatMap((one) => objectsOf(one[step]));
+  return here
+    .flatMap((one) =>
+      last.endsWith('[x]')
+        ? [choiceText(one, last.slice(0, -3), context.language)]
+        : (Array.isArray(one[last]) ? one[last] : [one[last]]).map((value: unknown) =>
+            elementText(value, resource, context),
+          ),
+    )
+    .filter((text) => !isEmpty(text));
+}
+
+/** `GKV (versicherungsart-de-basis)`: a code without a name, of a system that few know. */
+export const isForeignCode = (text: Phrase): boolean =>
+  typeof text === 'string' && /^\S+ \([\w.:-]+\)$/.test(text);
+
+/** The first of these members that says something, in words if any does. */
+export const firstAt = (resource: JsonObject, paths: readonly string[], context: RecordContext): Phrase => {
+  const found = paths.map((path) => elementsAt(resource, path, context)).filter((texts) => texts.length > 0);
+  return joined(eachOnce(found.find((texts) => !texts.every(isForeignCode)) ?? found[0] ?? []));
+};
+
+const isTime = (value: unknown): value is string => textOf(value) !== undefined && textOf(value) !== '';
+
+/** When, by the first of these members that says so: `performed` takes a date, a period, an age or words. */
+export function timeAt(resource: JsonObject, members: readonly string[], language: string): ReadTime | null {
+  for (const path of members) {
+    const steps = path.split('.');
+    const member = steps.pop() ?? '';
+    const holder =
+      steps.reduce<JsonObject | undefined>((one, step) => objectsOf(one?.[step])[0], resource) ?? {};
+    const date = ['', 'DateTime', 'Instant', 'Date'].map((type) => holder[`${member}${type}`]).find(isTime);
+    if (date !== undefined) return { start: date, end: null, text: null };
+    const period = holder[`${member}Period`] ?? holder[member];
+    if (isObject(period) && (isTime(period['start']) || isTime(period['end'])))
+      return {
+        start: textOf(period['start']) ?? null,
+        end: textOf(period['end']) ?? null,
+        text: null,
+      };
+    const age = quantityText(holder[`${member}Age`]);
+    const said =
+      filled(holder[`${member}String`]) ??
+      choiceText({ [`${member}Range`]: holder[`${member}Range`] }, member, language);
+    const text = isEmpty(age) ? said : say('at-age', { age });
+    if (!isEmpty(text)) return { start: null, end: null, text };
+  }
+  return null;
+}
+
+/** `FamilyMemberHistory` as words, for a type that has no name of its own. */
+export const typeText = (resource: unknown): string =>
+  resourceTypeOf(resource)
+    .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
+    .toLowerCase()
+    .replace(/^./, (first) => first.toUpperCase());

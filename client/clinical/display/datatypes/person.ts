@@ -1,0 +1,133 @@
+import { at, entryOf, objectsOf, textOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import { codeOf, codesOf, filled } from './codeable-concept.ts';
+import { endMsOf, timeMsOf } from './date.ts';
+import type { Word } from '../english.ts';
+import { joined, say } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+
+const DAY_MS = 86_400_000;
+/** By which she is called today before what she was called once (HumanName.use is a modifier). */
+const USES = ['official', 'usual', 'nickname', 'temp', 'anonymous', 'maiden', 'old'];
+
+const given = (name: JsonObject): string =>
+  [name['given']]
+    .flat()
+    .flatMap((part) => filled(part) ?? [])
+    .join(' ');
+
+/** `MAIER, Eva`: family name first and in capitals, so that nobody takes one for the other. */
+function humanName(name: JsonObject): string {
+  const family = filled(name['family'])?.toLocaleUpperCase('en');
+  const full = [family, given(name)].filter((part) => part !== undefined && part !== '').join(', ');
+  return full === '' ? (filled(name['text']) ?? '') : full;
+}
+
+/** The name that counts now: official, then usual; one whose period is over comes last. */
+export function currentNameOf(person: JsonObject, nowMs: number): string {
+  const rank = (name: JsonObject): number => {
+    const place = USES.indexOf(codeOf(name['use']));
+    const end = endMsOf(textOf(at(name, 'period', 'end')) ?? '');
+    return (place < 0 ? 1 : place) + (end !== undefined && end < nowMs ? USES.length : 0);
+  };
+  const names = typeof person['name'] === 'string' ? [{ text: person['name'] }] : objectsOf(person['name']);
+  return (
+    names
+      .toSorted((a, b) => rank(a) - rank(b))
+      .map(humanName)
+      .find((name) => name !== '') ?? ''
+  );
+}
+
+/** The number by which the institution knows her: one of type MR or PI first. */
+export function recordNumberOf(person: JsonObject): string | undefined {
+  const numbers = objectsOf(person['identifier']).filter(({ use }) => codeOf(use) !== 'old');
+  const record = numbers.find(({ type }) => codesOf(type).some((code) => /^(MR|PI)$/.test(code)));
+  return filled((record ?? numbers[0])?.['value']);
+}
+
+export interface Age {
+  readonly unit: 'd' | 'wk' | 'mo' | 'a';
+  readonly count: number;
+  /** In years, with fractions: for limits by age. */
+  readonly years: number;
+}
+
+/** Age at a time: in days to four weeks, in weeks to three months, in months to two years. */
+export function ageOf(birthDate: unknown, atMs: number): Age | undefined {
+  const written = textOf(birthDate);
+  const bornMs = timeMsOf(written);
+  if (written === undefined || bornMs === undefined || atMs < bornMs) return undefined;
+  const [born, now] = [new Date(bornMs), new Date(atMs)];
+  const isBefore = now.getUTCDate() < born.getUTCDate();
+  const months =
+    (now.getUTCFullYear() - born.getUTCFullYear()) * 12 +
+    now.getUTCMonth() -
+    born.getUTCMonth() -
+    (isBefore ? 1 : 0);
+  const days = Math.floor((atMs - bornMs) / DAY_MS);
+  const years = days / 365.2425;
+  if (written.length < 10) return { unit: 'a', count: Math.floor(months / 12), years };
+  if (days < 28) return { unit: 'd', count: days, years };
+  if (months < 3) return { unit: 'wk', count: Math.floor(days / 7), years };
+  return months < 24
+    ? { unit: 'mo', count: months, years }
+    : { unit: 'a', count: Math.floor(months / 12), years };
+}
+
+export const ageText = ({ unit, count }: Age): Phrase => say(`length.${unit}` as Word, { count });
+
+/** Null: alive as far as the record says. */
+export function deathOf(person: JsonObject): { date: string | null } | null {
+  const date = filled(person['deceasedDateTime']);
+  if (date !== undefined) return { date };
+  return person['deceasedBoolean'] === true || codeOf(person['deceasedBoolean']) === 'true'
+    ? { date: null }
+    : null;
+}
+
+export function sexText(person: JsonObject): Phrase {
+  const code = codeOf(person['gender']).toLowerCase();
+  const words: Readonly<Record<string, Word>> = {
+    male: 'male',
+    m: 'male',
+    female: 'female',
+    f: 'female',
+    other: 'other-sex',
+  };
+  const word = entryOf(words, code);
+  return word === undefined ? '' : say(word);
+}
+
+/** Another record took the place of this one, or nobody keeps it any more. */
+function stateOf(person: JsonObject): Phrase {
+  if (objectsOf(person['link']).some(({ type }) => codeOf(type) === 'replaced-by'))
+    return say('replaced-record');
+  return person['active'] === false ? say('inactive-record') : '';
+}
+
+/** Made by a program for programs: nobody tells two people apart by it. */
+const TECHNICAL = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
+
+/** Sex, birth with age, death, number. */
+export function identityOf(person: JsonObject, nowMs: number): Phrase[] {
+  const death = deathOf(person);
+  const born = filled(person['birthDate']);
+  const untilMs = death === null ? nowMs : timeMsOf(death.date);
+  const age = untilMs === undefined ? undefined : ageOf(born, untilMs);
+  const number = recordNumberOf(person);
+  const died =
+    death === null ? '' : death.date === null ? say('died') : say('died-on', { date: { date: death.date } });
+  return [
+    sexText(person),
+    born === undefined
+      ? ''
+      : joined(
+          [say('born', { date: { date: born } }), age === undefined ? '' : ['(', ageText(age), ')']],
+          ' ',
+        ),
+    died,
+    number === undefined || TECHNICAL.test(number) ? '' : say('number', { number }),
+    stateOf(person),
+  ].filter((part) => part !== '');
+}

@@ -1,0 +1,218 @@
+import { at, entryOf, isObject, objectsOf, textOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import { codeOf, codesOf, filled, nameOf } from './codeable-concept.ts';
+import { endMsOf, timeMsOf } from './date.ts';
+import type { Word } from '../english.ts';
+import { decimalOf, decimalText } from './decimal.ts';
+import { isEmpty, joined, say } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+import { choiceText, periodText, quantityText } from './value.ts';
+
+const once = (period: number, periodUnit: string): JsonObject => ({ frequency: 1, period, periodUnit });
+const daily = (frequency: number): JsonObject => ({ frequency, period: 1, periodUnit: 'd' });
+
+/** Codes of GTSAbbreviation, which stand in `Timing.code`, as the schedules that they mean. */
+const ABBREVIATIONS: Readonly<Record<string, JsonObject>> = {
+  QD: daily(1),
+  BID: daily(2),
+  TID: daily(3),
+  QID: daily(4),
+  WK: once(1, 'wk'),
+  MO: once(1, 'mo'),
+  QOD: once(2, 'd'),
+  AM: { when: ['MORN'] },
+  PM: { when: ['AFT'] },
+  BED: { when: ['HS'] },
+};
+const abbreviated = (code: string): JsonObject | undefined =>
+  /^Q\dH$/.test(code) ? once(Number(code[1]), 'h') : entryOf(ABBREVIATIONS, code);
+
+const DAY_MS = 86_400_000;
+const UNIT_MS: Readonly<Record<string, number>> = {
+  s: 1000,
+  min: 60_000,
+  h: 3_600_000,
+  d: DAY_MS,
+  wk: 7 * DAY_MS,
+  mo: 30.44 * DAY_MS,
+  a: 365.25 * DAY_MS,
+};
+const unitMs = (unit: unknown): number | undefined => entryOf(UNIT_MS, textOf(unit) ?? '');
+
+/** FHIR R4, EventTiming: those for which we have words. */
+const WHEN = /^((MORN|AFT|EVE)(\.early|\.late)?|NOON|NIGHT|P?HS|WAKE|[AP]?C[MDV]?)$/;
+const DAYS = /^(mon|tue|wed|thu|fri|sat|sun)$/;
+
+interface Span {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A number, or a lower and an upper one; undefined when that is not what was written. */
+function spanOf(repeat: JsonObject, member: string): Span | undefined {
+  const from = decimalOf(repeat[member]);
+  const to = repeat[`${member}Max`] === undefined ? from : decimalOf(repeat[`${member}Max`]);
+  return from === undefined || to === undefined || from <= 0 || to < from ? undefined : { from, to };
+}
+
+/** `2–3`, as a count of times, days and the like. */
+const numberOf = ({ from, to }: Span): number | string =>
+  from === to ? from : `${decimalText(from)}–${decimalText(to)}`;
+const timesText = (span: Span): Phrase =>
+  span.from === 2 && span.to === 2 ? say('twice') : say('times', { count: numberOf(span) });
+
+/**
+ * Notes members that break a rule of FHIR or contradict others. They say nothing that anybody may act on, and stand as
+ * they were written.
+ */
+type Unclear = (...members: string[]) => Phrase;
+
+/** How often in how long; a frequency that nobody wrote is one (FHIR R4, Timing.repeat.frequency). */
+interface Rhythm {
+  readonly times: Span;
+  readonly period: Span;
+  readonly unit: string;
+}
+const RHYTHM = ['frequency', 'frequencyMax', 'period', 'periodMax', 'periodUnit'];
+
+/** Undefined when a part of it is missing: neither `3 times` nor `a week` is a rhythm (tim-2, tim-5, tim-6). */
+function rhythmOf(repeat: JsonObject): Rhythm | undefined {
+  const period = spanOf(repeat, 'period');
+  const isUsual = repeat['frequency'] === undefined && repeat['frequencyMax'] === undefined;
+  const times = isUsual ? { from: 1, to: 1 } : spanOf(repeat, 'frequency');
+  const unit = textOf(repeat['periodUnit']);
+  return times === undefined || period === undefined || unit === undefined || unitMs(unit) === undefined
+    ? undefined
+    : { times, period, unit };
+}
+
+/** `once a week`, `every 8 hours`, `2–3 times a day`. */
+function rhythmText({ times, period, unit }: Rhythm): Phrase {
+  if (period.to === 1) return [timesText(times), ' ', say(`per.${unit}` as Word)];
+  const every = say('every', { length: say(`length.${unit}` as Word, { count: numberOf(period) }) });
+  return times.to === 1 ? every : [timesText(times), ' ', every];
+}
+
+const rangeOf = (boundsRange: unknown): Phrase => choiceText({ boundsRange }, 'bounds', 'en');
+
+/** How many in a time. */
+const countIn = ({ times, period, unit }: Rhythm, lengthMs: number): Span => ({
+  from: (times.from * lengthMs) / (period.to * (unitMs(unit) ?? DAY_MS)),
+  to: (times.to * lengthMs) / (period.from * (unitMs(unit) ?? DAY_MS)),
+});
+
+/** How long it goes on, when a length or both ends say so. */
+function boundsMs({ boundsDuration, boundsPeriod }: JsonObject): number | undefined {
+  if (isObject(boundsDuration)) {
+    const [length, unit] = [decimalOf(boundsDuration['value']), unitMs(boundsDuration['code'])];
+    return length === undefined || unit === undefined ? undefined : length * unit;
+  }
+  if (!isObject(boundsPeriod)) return undefined;
+  const startMs = timeMsOf(textOf(boundsPeriod['start']));
+  const endMs = endMsOf(textOf(boundsPeriod['end']) ?? '');
+  return startMs === undefined || endMs === undefined ? undefined : endMs - startMs;
+}
+
+/**
+ * How many in all (tim-8). Beside half a rhythm, or one that gives another number, nobody knows what was counted: many
+ * write `count 1` for "one a day", which is not "once in all".
+ */
+function totalText(repeat: JsonObject, rhythm: Rhythm | undefined, unclear: Unclear): Phrase {
+  if (repeat['count'] === undefined && repeat['countMax'] === undefined) return '';
+  const count = spanOf(repeat, 'count');
+  const lengthMs = boundsMs(repeat);
+  const among = rhythm && lengthMs !== undefined ? countIn(rhythm, lengthMs) : { from: 0, to: Infinity };
+  // The first and the last period need not be whole.
+  const slack = (rhythm?.times.to ?? 0) + among.to / 20;
+  const isHalf = rhythm ? count?.to === 1 : RHYTHM.some((member) => repeat[member] !== undefined);
+  return count === undefined || isHalf || count.to < among.from - slack || count.from > among.to + slack
+    ? unclear('count', 'countMax')
+    : say('in-all', { times: timesText(count) });
+}
+
+/** How long each time (tim-1, tim-4, tim-7). */
+function lengthText(repeat: JsonObject, unclear: Unclear): Phrase {
+  if (repeat['duration'] === undefined && repeat['durationMax'] === undefined) return '';
+  const length = spanOf(repeat, 'duration');
+  const code = repeat['durationUnit'];
+  if (length === undefined || unitMs(code) === undefined)
+    return unclear('duration', 'durationMax', 'durationUnit');
+  const [low, high] = [length.from, length.to].map((value) => ({ value, code }));
+  return say('over', { length: length.from === length.to ? quantityText(low) : rangeOf({ low, high }) });
+}
+
+/** At which event of her day, and how long before or after it (tim-9). */
+function whenText(repeat: JsonObject, unclear: Unclear): Phrase {
+  const codes = codesOf(repeat['when']);
+  const says = joined(codes.map((code) => (WHEN.test(code) ? say(`when.${code}` as Word) : code)));
+  const count = decimalOf(repeat['offset'] ?? 0) ?? -1;
+  if (count === 0) return says;
+  if (count < 0 || codes.length === 0 || codes.some((code) => /^C[MDV]?$/.test(code)))
+    return [says, unclear('offset')];
+  const length = say('length.min', { count });
+  // "30 minutes before breakfast", but on waking it is 30 minutes later.
+  return codes.every((code) => /^[AP]C/.test(code))
+    ? [length, ' ', says]
+    : [says, ', ', say('later', { length })];
+}
+
+/** The rhythm of the members, or of the code beside them; both, when they do not agree. */
+function oftenText(
+  { code, repeat }: JsonObject,
+  rhythm: Rhythm | undefined,
+  language: string,
+  unclear: Unclear,
+): Phrase {
+  const short = abbreviated(codeOf(code));
+  const coded = short && rhythmOf(short);
+  if (rhythm === undefined) {
+    const named = coded
+      ? rhythmText(coded)
+      : short
+        ? ''
+        : (filled(at(code, 'text')) ?? nameOf(code, language));
+    return isEmpty(named) && repeat !== undefined ? unclear(...RHYTHM) : named;
+  }
+  const [own, other] = [rhythm, coded ?? rhythm].map((one) => countIn(one, DAY_MS).to);
+  return [rhythmText(rhythm), Math.abs(Number(own) / Number(other) - 1) > 0.01 ? unclear('code') : ''];
+}
+
+/** `count 1, period unit d`: as it stands in the record. */
+const writtenText = (holder: JsonObject, members: readonly string[]): Phrase =>
+  joined(
+    members.map((member) => {
+      const value = member === 'code' ? codeOf(holder['code']) : decimalText(holder[member]);
+      const name = member.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+      return value === '' ? '' : `${name} ${value}`;
+    }),
+  );
+
+/** A Timing in words: of a dose, an order, an activity. Rules of FHIR R4 for it are named tim-1 to tim-10. */
+export function timingText(timing: unknown, language: string): Phrase {
+  if (!isObject(timing)) return '';
+  const { when } = abbreviated(codeOf(timing['code'])) ?? {};
+  const repeat: JsonObject = { when, ...objectsOf(timing['repeat'])[0] };
+  const rhythm = rhythmOf(repeat);
+  const loose: string[] = [];
+  const unclear: Unclear = (...members) => {
+    loose.push(...members);
+    return '';
+  };
+  const days = codesOf(repeat['dayOfWeek']).map((day) => (DAYS.test(day) ? say(`day.${day}` as Word) : day));
+  const clocks = codesOf(repeat['timeOfDay']).map((clock) => clock.replace(/:00$/, ''));
+  const bounds = [quantityText(repeat['boundsDuration']), rangeOf(repeat['boundsRange'])];
+  const says = joined([
+    oftenText(timing, rhythm, language, unclear),
+    // "Once a day, on Monday" would be given every day.
+    days.length === 0 ? '' : say(rhythm?.unit === 'wk' ? 'on' : 'only-on', { days: joined(days) }),
+    clocks.length === 0 ? '' : say('at', { time: joined(clocks) }),
+    whenText(repeat, unclear),
+    lengthText(repeat, unclear),
+    periodText(repeat['boundsPeriod']),
+    ...bounds.map((length) => (isEmpty(length) ? '' : say('for', { length }))),
+    totalText(repeat, rhythm, unclear),
+    joined(codesOf(timing['event']).map((event) => ({ date: event }))),
+  ]);
+  const written = writtenText({ ...repeat, code: timing['code'] }, loose);
+  return joined([says, isEmpty(written) ? '' : ['(', say('unclear-schedule', { written }), ')']], ' ');
+}

@@ -1,0 +1,183 @@
+import { entryOf, isObject, objectsOf, textOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import { filled, nameOf, plainTerm } from './codeable-concept.ts';
+import { decimalOf, decimalText } from './decimal.ts';
+import { isEmpty, joined, say } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+
+/** UCUM as people write it. */
+const UNITS: Readonly<Record<string, string>> = {
+  Cel: '°C',
+  '[degF]': '°F',
+  'mm[Hg]': 'mmHg',
+  'kg/m2': 'kg/m²',
+  '[lb_av]': 'lb',
+  '[in_i]': 'in',
+  '[ft_i]': 'ft',
+  '[oz_av]': 'oz',
+  '[iU]': 'IU',
+  '[IU]': 'IU',
+  '[drp]': 'drops',
+  '1': '',
+  '#': '',
+};
+const PERIODS: ReadonlySet<string> = new Set(['s', 'min', 'h', 'd', 'wk', 'mo', 'a']);
+
+/** What is written behind the number; annotations in braces are words about it, not units. */
+export function unitText(unit: unknown): string {
+  const written = plainTerm(filled(unit) ?? '');
+  const short = entryOf(UNITS, written);
+  if (short !== undefined) return short;
+  if (/^\{[^}]+\}$/.test(written))
+    return written === '{score}' ? '' : written.slice(1, -1).replaceAll('_', ' ');
+  return written
+    .replaceAll(/\{[^}]*\}/g, '')
+    .replaceAll(/\[i?IU\]/gi, 'IU')
+    .replace(/^10\*(\d+)/, (_, power: string) => `×10${raised(power)}`);
+}
+
+/** `millimeter of mercury`: what some systems write in full beside the code of the unit. */
+const IN_FULL = /\b(per|of|degrees?|percent)\b|(met|lit)(er|re)|gram|mole\b/i;
+
+/** The unit of a quantity as it is read at a glance. */
+export function unitOf(quantity: unknown): string {
+  if (!isObject(quantity)) return '';
+  const { code } = quantity;
+  // "5 415818006" would be two numbers.
+  const name =
+    quantity['unit'] === undefined && /^\d+$/.test(textOf(code) ?? '') ? nameOf(quantity, 'en') : '';
+  const unit = typeof name === 'string' && name !== '' ? `(${name})` : quantity['unit'];
+  const isCoded = /unitsofmeasure/.test(textOf(quantity['system']) ?? '') && filled(code) !== undefined;
+  return unitText(isCoded && IN_FULL.test(textOf(unit) ?? '') ? code : (unit ?? code));
+}
+
+const raised = (digits: string): string =>
+  digits.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'[Number(digit)] ?? '');
+const COMPARATORS: Readonly<Record<string, string>> = { '<': '< ', '<=': '≤ ', '>': '> ', '>=': '≥ ' };
+
+/** Comparator, number and unit: `< 5 ng/L`, `3 days`. */
+export function quantityText(quantity: unknown): Phrase {
+  if (!isObject(quantity)) return typeof quantity === 'number' ? decimalText(quantity) : '';
+  const number = decimalOf(quantity['value']);
+  if (number === undefined) {
+    // "5,2" and "1+" are no decimals, and still what was found.
+    const written = filled(quantity['value']);
+    return written === undefined ? '' : `${written} ${unitOf(quantity)}`.trim();
+  }
+  const comparator = textOf(quantity['comparator']) ?? '';
+  const sign = entryOf(COMPARATORS, comparator) ?? '';
+  const code = textOf(quantity['code']) ?? textOf(quantity['unit']) ?? '';
+  if (PERIODS.has(code) && Number.isInteger(number))
+    return [sign, say(`length.${code}` as 'length.d', { count: number })];
+  const unit = unitOf(quantity);
+  const between = unit === '' || unit.startsWith('/') ? '' : ' ';
+  return `${sign}${decimalText(quantity['value'])}${between}${unit}`;
+}
+
+function rangeText({ low, high }: JsonObject): Phrase {
+  const [from, to] = [quantityText(low), quantityText(high)];
+  if (isEmpty(from)) return isEmpty(to) ? '' : ['≤ ', to];
+  if (isEmpty(to)) return ['≥ ', from];
+  const unit =
+    isObject(low) && isObject(high) && low['unit'] === high['unit'] ? decimalText(low['value']) : from;
+  return [unit, '–', to];
+}
+
+/** A titre as `1:1280`; amounts as `5 mg/10 mL`, where one of something is not counted. */
+export function ratioText(ratio: JsonObject): Phrase {
+  const { numerator, denominator } = ratio;
+  if (!isObject(numerator)) return '';
+  const [above, below] = [quantityText(numerator), quantityText(denominator)];
+  if (isEmpty(below)) return above;
+  const isTitre = [numerator, denominator].every((part) => unitOf(part) === '');
+  // A titre is read as one number: 1:20480.
+  if (isTitre) return [above, ':', String(isObject(denominator) ? decimalOf(denominator['value']) : '')];
+  const one = isObject(denominator) && decimalOf(denominator['value']) === 1;
+  const period = isObject(denominator)
+    ? (textOf(denominator['code']) ?? textOf(denominator['unit']) ?? '')
+    : '';
+  if (one && /^(min|h|d|wk|mo|a)$/.test(period)) return [above, ' ', say(`per.${period}` as 'per.d')];
+  const unit = unitOf(denominator);
+  return [above, '/', one && unit !== '' ? unit : below];
+}
+
+/** From when to when; an open end is said. */
+export function periodText(period: unknown): Phrase {
+  if (!isObject(period)) return '';
+  const [start, end] = [filled(period['start']), filled(period['end'])];
+  if (start === undefined) return end === undefined ? '' : say('until', { end: { date: end } });
+  if (end === undefined) return say('since', { start: { date: start } });
+  return start === end
+    ? { date: start }
+    : say('from-to', { start: { date: start }, end: { date: end, after: start } });
+}
+
+type Reader = (value: unknown, language: string) => Phrase;
+const ofObject =
+  (read: (value: JsonObject, language: string) => Phrase): Reader =>
+  (value, language) =>
+    isObject(value) ? read(value, language) : '';
+
+/** How each data type of a `[x]` element reads. */
+const READERS: Readonly<Record<string, Reader>> = {
+  Quantity: quantityText,
+  SimpleQuantity: quantityText,
+  Age: quantityText,
+  Duration: quantityText,
+  Count: quantityText,
+  Distance: quantityText,
+  Money: ofObject(({ value, currency }) => `${decimalText(value)} ${textOf(currency) ?? ''}`.trim()),
+  CodeableConcept: nameOf,
+  Coding: nameOf,
+  Boolean: (value) => (typeof value === 'boolean' ? say(value ? 'yes' : 'no') : ''),
+  Integer: decimalText,
+  Decimal: decimalText,
+  PositiveInt: decimalText,
+  UnsignedInt: decimalText,
+  Range: ofObject(rangeText),
+  Ratio: ofObject(ratioText),
+  Period: periodText,
+  DateTime: (value) => (filled(value) === undefined ? '' : { date: filled(value) ?? '' }),
+  Date: (value) => (filled(value) === undefined ? '' : { date: filled(value) ?? '' }),
+  Instant: (value) => (filled(value) === undefined ? '' : { date: filled(value) ?? '' }),
+  Time: (value) => filled(value)?.replace(/^(\d\d:\d\d):00$/, '$1') ?? '',
+  Reference: ofObject(({ display }) => filled(display) ?? ''),
+  Attachment: ofObject((file) => filled(file['title']) ?? filled(file['contentType']) ?? ''),
+  Identifier: ofObject(({ value }) => filled(value) ?? ''),
+  Annotation: ofObject(({ text }) => filled(text) ?? ''),
+  SampledData: ofObject(({ data }) => {
+    const count = (textOf(data) ?? '').split(' ').filter((sample) => sample !== '' && sample !== 'E').length;
+    return count === 0 ? '' : say('readings', { count });
+  }),
+  Code: nameOf,
+  String: (value) => filled(value) ?? '',
+  Markdown: (value) => filled(value) ?? '',
+  Uri: (value) => filled(value) ?? '',
+  Url: (value) => filled(value) ?? '',
+  Canonical: (value) => filled(value) ?? '',
+};
+
+/** What an element with a choice of types says, e.g. `value` for any `value[x]`; '' when it is not there. */
+export function choiceText(part: JsonObject, element: string, language: string): Phrase {
+  for (const [member, value] of Object.entries(part)) {
+    if (!member.startsWith(element)) continue;
+    const type = member.slice(element.length);
+    const read = entryOf(READERS, type);
+    const text = read?.(value, language) ?? '';
+    if (!isEmpty(text)) return text;
+  }
+  return '';
+}
+
+/** Why there is no value: the reason in words, or that none was given. */
+export function absentText(part: JsonObject, language: string): Phrase {
+  const reason = nameOf(part['dataAbsentReason'], language);
+  return isEmpty(reason) ? '' : reason;
+}
+
+/** Notes that people wrote beside a finding. */
+export const notesOf = (notes: unknown): Phrase =>
+  joined(
+    objectsOf(notes).map(({ text }) => filled(text)),
+    '; ',
+  );

@@ -1,0 +1,137 @@
+import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../resource.ts';
+import type { JsonObject } from '../resource.ts';
+import { filled, isBareCode, nameOf, writtenBeside } from './datatypes/codeable-concept.ts';
+import { referenceText, typeText } from './datatypes/element.ts';
+import type { Word } from './english.ts';
+import { narrativeText } from './datatypes/narrative.ts';
+import { isEmpty, joined, say } from './phrase.ts';
+import type { Phrase } from './phrase.ts';
+import type { Reading } from './types.ts';
+import { isSameReference, isStruck, recordContextOf, subjectOf } from './record-context.ts';
+import type { RecordContext } from './record-context.ts';
+import { isSafe, statusRuleOf } from './status.ts';
+import { ruleOf } from './resources/rules-by-type.ts';
+import { notesOf } from './datatypes/value.ts';
+
+const FOCUS_CODE = 'http://hl7.org/fhir/StructureDefinition/observation-focusCode';
+
+/** Whom or what it is about, when that is not the patient whose record it is in. */
+export function aboutOf(resource: JsonObject, context: RecordContext): Phrase | null {
+  for (const { url, valueCodeableConcept } of objectsOf(resource['extension']))
+    if (url === FOCUS_CODE) return nameOf(valueCodeableConcept, context.language);
+  const subject = subjectOf(resource);
+  // FHIR R4: what an observation in her record is about when it is not she, a fetus or a donor.
+  const focus = resourceTypeOf(resource) === 'Observation' ? objectsOf(resource['focus'])[0] : undefined;
+  // Or about a tumour, an implant or an order of hers, which is no other person.
+  const type =
+    context.resolve(focus, resource)?.resourceType ?? textOf(focus?.['type'] ?? focus?.['reference']);
+  const isThing = /^(.*\/)?(?!Patient|RelatedPerson|Person|Practitioner|Group)[A-Z][a-z]/.test(type ?? '');
+  const other = focus !== undefined && !isThing && !isSameReference(focus, subject) ? focus : subject;
+  if (other === undefined || (other === subject && !context.isSomebodyElse(subject, resource))) return null;
+  const name = referenceText(other, resource, context);
+  return isEmpty(name) ? say('somebody-else') : name;
+}
+
+/** FHIR R4, NarrativeStatus: such a text may say what no member does. */
+const isMore = ({ text }: JsonObject): boolean => textOf(at(text, 'status')) === 'additional';
+
+/** What a code without a name was called: beside its element, as converters of older documents leave it. */
+const besideOf = (resource: JsonObject): string | undefined =>
+  writtenBeside(
+    ['_code', '_type', '_medicationCodeableConcept', '_vaccineCode', '_title'].map(
+      (member) => resource[member],
+    ),
+  );
+
+/** Labels that name a kind of thing, and could say it twice: `Consent: Consent Document`. */
+const KINDS: ReadonlySet<string> = new Set<Word>([
+  'allergy',
+  'intolerance',
+  'care-plan',
+  'care-team',
+  'goal',
+  'alert',
+  'directive',
+  'message',
+  'consent',
+  'medication',
+  'risk',
+  'adverse-event',
+  'specimen',
+  'coverage',
+  'task',
+]);
+const isKind = (label: Phrase): boolean =>
+  typeof label === 'string' || ('word' in label && KINDS.has(label.word));
+/** In words with spaces around them; ours say in their keys what they say in English. */
+function spaced(phrase: Phrase): string {
+  const text = typeof phrase === 'string' ? phrase : 'word' in phrase ? phrase.word : '';
+  return ` ${text.toLowerCase().replaceAll(/[^\p{L}\p{N}]+/gu, ' ')} `;
+}
+const isSaidBy = (statement: Phrase, label: Phrase): boolean =>
+  isKind(label) && spaced(statement).includes(spaced(label));
+
+/** What a person reads of a resource. Without a record around it nothing is known of other versions, age and sex. */
+export function readingOf(
+  resource: unknown,
+  context: RecordContext = recordContextOf([resource], { nowMs: Date.now() }),
+): Reading {
+  const json: JsonObject = isObject(resource) ? resource : {};
+  const isVoid = isStruck(json) || context.isSuperseded(json);
+  const draft = ruleOf(json)(json, context);
+  const about = aboutOf(json, context);
+  const safe = isSafe(json);
+  // A flag is a word about the patient: there is none on what is void, doubtful or somebody else's.
+  const isUsed =
+    !isVoid && safe && about === null && draft.isBelieved !== false && draft.standing !== 'not-done';
+  const valueFlags = isUsed ? (draft.valueFlags ?? []) : [];
+  const isNameless = isEmpty(draft.statement) || isBareCode(draft.statement);
+  const named = (isNameless ? besideOf(json) : undefined) ?? draft.statement;
+  const more = isMore(json) || isBareCode(named) ? narrativeText(json['text']) : '';
+  const statement = isEmpty(named) ? (filled(typeText(json)) ?? '') : named;
+  const labels = (draft.labels ?? []).filter((label) => !isEmpty(label) && !isSaidBy(statement, label));
+  // `Observation (LOINC 48018-6)`: a code alone tells nobody what it is of.
+  const isAlone = isBareCode(statement) && !labels.some(isKind);
+  const word = draft.kind === 'drug' ? say('medication') : typeText(json);
+  const isSaid = more !== '' && JSON.stringify(draft.value ?? '').includes(JSON.stringify(more).slice(1, -1));
+  const unsaid = (text: Phrase = ''): Phrase =>
+    typeof text === 'string' && spaced(text) === spaced(statement) ? '' : text;
+  const parts = (draft.parts ?? []).map(({ name, value, flags }) => ({
+    name: unsaid(isBareCode(name) ? [say('unnamed'), ' (', name, ')'] : name),
+    value,
+    flags: isUsed ? flags : [],
+  }));
+  return {
+    type: textOf(json['resourceType']) ?? '',
+    kind: draft.kind,
+    standing: isVoid ? 'void' : (draft.standing ?? 'current'),
+    about,
+    labels: isVoid ? [say(isStruck(json) ? 'entered-in-error' : 'older-version')] : labels,
+    statement: isAlone ? [word, ' (', statement, ')'] : statement,
+    qualifiers: [isVoid ? '' : statusRuleOf(json).aside, ...(draft.qualifiers ?? [])].filter(
+      (one): one is Phrase => !isEmpty(one),
+    ),
+    value: unsaid(
+      isEmpty(draft.statement) && isEmpty(draft.value) ? narrativeText(json['text']) : draft.value,
+    ),
+    parts,
+    note: unsaid(joined([notesOf(json['note']), isSaid ? '' : more], '; ')),
+    valueFlags,
+    flags: [...new Set([...valueFlags, ...parts.flatMap(({ flags }) => flags)])],
+    time: draft.time ?? null,
+    isBelieved: draft.isBelieved ?? true,
+    isSafe: safe,
+  };
+}
+
+/** Whom else the resources are about, with how many each has: before they become a part of her record. */
+export function othersIn(context: RecordContext): { readonly who: Phrase; readonly count: number }[] {
+  const found = new Map<string, { who: Phrase; count: number }>();
+  for (const resource of context.resources) {
+    const who = context.isSuperseded(resource) ? null : aboutOf(resource, context);
+    if (who === null) continue;
+    const key = JSON.stringify(who);
+    found.set(key, { who, count: (found.get(key)?.count ?? 0) + 1 });
+  }
+  return [...found.values()].toSorted((a, b) => b.count - a.count);
+}

@@ -1,0 +1,195 @@
+import { at, isObject, objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import { filled, nameOf, namesOf } from '../datatypes/codeable-concept.ts';
+import { byStatus } from './rule.ts';
+import type { TypeRule } from './rule.ts';
+import { elementsAt, referenceText, timeAt } from '../datatypes/element.ts';
+import { narrativeText, sectionTexts } from '../datatypes/narrative.ts';
+import { EFFECTIVE, resultAt } from './observation.ts';
+import { eachOnce, isEmpty, joined, say } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+import type { RecordContext } from '../record-context.ts';
+import { statusRuleOf } from '../status.ts';
+import { choiceText } from '../datatypes/value.ts';
+
+/** A letter of a few pages; more is read as a file. */
+const FILE_TEXT_LENGTH_MAX = 4_000;
+
+/**
+ * The text of an attached text file, by the character set that its type names. Without one it is UTF-8, or what
+ * Windows writes when it is not: `µg` must not become a sign that is read as g or mg.
+ */
+export function attachedText(contentType: unknown, data: unknown): string {
+  const type = textOf(contentType) ?? '';
+  const base64 = textOf(data)?.replaceAll(/\s/g, '') ?? '';
+  if (!/^text\/(plain|markdown|csv|html|xml)|^application\/(xhtml|xml)/i.test(type) || base64 === '')
+    return '';
+  const charset = /charset\s*=\s*"?([\w-]+)/i.exec(type)?.[1];
+  try {
+    const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
+    return decoded(bytes, charset);
+  } catch {
+    // Not base64, or a character set that nobody knows: the file itself is still there.
+    return '';
+  }
+}
+
+function decoded(bytes: Uint8Array, charset: string | undefined): string {
+  if (charset !== undefined) return new TextDecoder(charset).decode(bytes);
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    return new TextDecoder('windows-1252').decode(bytes);
+  }
+}
+
+/** A page shows them line by line, as they were written: a table of doses in one line is read wrongly. */
+const linesOf = (text: string): string =>
+  text
+    .replaceAll(/[^\S\n]+/g, ' ')
+    .replaceAll(/ ?\n ?/g, '\n')
+    .replaceAll(/\n{3,}/g, '\n\n')
+    .trim();
+
+/** Titles of all files, and the text of those that are text. */
+function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
+  const files = attachments.filter(isObject);
+  const titles = files.flatMap(({ title }) => filled(title) ?? []).filter((title) => title !== ownTitle);
+  const texts = files.map(({ contentType, data }) => {
+    const text = attachedText(contentType, data);
+    return (/html|xml/i.test(textOf(contentType) ?? '') ? narrativeText(text) : linesOf(text)).slice(
+      0,
+      FILE_TEXT_LENGTH_MAX,
+    );
+  });
+  return joined([
+    files.length > 1 ? say('files', { count: files.length }) : '',
+    ...eachOnce([...titles, ...texts]),
+  ]);
+}
+
+export const documentReferenceRule: TypeRule = (reference, context) => {
+  const { language } = context;
+  const type = nameOf(reference['type'], language);
+  const description = filled(reference['description']);
+  const attachments = objectsOf(reference['content']).map(({ attachment }) => attachment);
+  const first = filled(at(attachments, 'title'));
+  const title = isEmpty(type)
+    ? (description ?? first ?? joined(namesOf(reference['category'], language)))
+    : type;
+  return {
+    kind: 'document',
+    ...byStatus(reference),
+    statement: isEmpty(title) ? say('document') : title,
+    qualifiers: [statusRuleOf({ status: reference['docStatus'] }).aside ?? ''],
+    value: joined([description === title ? '' : description, filesText(attachments, title)]),
+    time: timeAt(reference, ['context.period', 'date', 'created', 'indexed'], language),
+  };
+};
+
+export const mediaRule: TypeRule = (media, context) => ({
+  kind: 'document',
+  ...byStatus(media),
+  statement: joined([...elementsAt(media, 'type', context), ...elementsAt(media, 'view', context)]),
+  qualifiers: elementsAt(media, 'bodySite', context),
+  value: filesText([media['content']], ''),
+  time: timeAt(media, ['created', 'issued'], context.language),
+});
+
+/** A title with its dates as people read them; that of the document stands behind every line anyway. */
+function titleOf(title: string, date: unknown): Phrase {
+  const end = ` as of ${textOf(date)?.slice(0, 10) ?? ''}`;
+  return (title.endsWith(end) ? title.slice(0, -end.length) : title)
+    .split(/(?<!\d)(\d{4}-\d\d-\d\d)(?!\d)/)
+    .map((part, i) => (i % 2 === 0 ? part : { date: part }));
+}
+
+/** What the entries of a section say is read at them; only where they are missing does its text stand for them. */
+const isSaidByEntries = (section: JsonObject, composition: JsonObject, context: RecordContext): boolean => {
+  const entries = objectsOf(section['entry']);
+  return entries.length > 0 && entries.every((entry) => context.resolve(entry, composition) !== undefined);
+};
+
+export const compositionRule: TypeRule = (composition, context) => {
+  const title = filled(composition['title']);
+  const sections = objectsOf(composition['section']);
+  const texts = sectionTexts(sections, (section) => !isSaidByEntries(section, composition, context));
+  const isSaid =
+    texts.length > 0 || sections.some((section) => isSaidByEntries(section, composition, context));
+  const authors = objectsOf(composition['author']).map((one) => referenceText(one, composition, context));
+  return {
+    kind: 'document',
+    ...byStatus(composition),
+    statement:
+      title === undefined
+        ? nameOf(composition['type'], context.language)
+        : titleOf(title, composition['date']),
+    qualifiers: authors.map((author) => (isEmpty(author) ? '' : say('by', { author }))),
+    value: joined(isSaid ? texts : [narrativeText(composition['text'])], '; '),
+    time: timeAt(composition, ['date'], context.language),
+  };
+};
+
+/** A document in one resource, by the title and the day that it gives itself. */
+export const bundleRule: TypeRule = (bundle, context) => {
+  const composition = objectsOf(bundle['entry'])
+    .flatMap(({ resource }) => objectsOf(resource))
+    .find((resource) => resourceTypeOf(resource) === 'Composition');
+  return composition === undefined
+    ? { kind: 'document', statement: nameOf(bundle['type'], context.language) }
+    : { ...compositionRule(composition, context), value: '' };
+};
+
+export const reportRule: TypeRule = (report, context) => {
+  const { language } = context;
+  const status = byStatus(report);
+  const results = objectsOf(report['result']).map(
+    (one) =>
+      resultAt(one, report, context) ?? { name: '', value: referenceText(one, report, context), flags: [] },
+  );
+  const said = joined([
+    filled(report['conclusion']),
+    ...eachOnce(namesOf(report['conclusionCode'], language)),
+  ]);
+  const forms = filesText(objectsOf(report['presentedForm']), '');
+  const statement = nameOf(report['code'], language);
+  const isSilent = isEmpty(said) && isEmpty(forms) && results.every(({ value }) => isEmpty(value));
+  // `registered` is left standing beside the first finding.
+  const isEarly = status.standing === 'planned' && !isSilent;
+  return {
+    kind: 'document',
+    ...(isEarly ? { standing: 'current' } : status),
+    statement: isEmpty(statement) ? joined(namesOf(report['category'], language)) : statement,
+    qualifiers: [isEarly ? say('preliminary') : ''],
+    value: joined([said, forms, isSilent ? narrativeText(report['text']) : ''], '; '),
+    parts: results.filter(({ value }) => !isEmpty(value)),
+    time: timeAt(report, EFFECTIVE, language),
+  };
+};
+
+/** A question with its answers, and the questions below it. */
+function answersOf(items: unknown, language: string, depth = 0): Phrase[] {
+  if (depth > 8) return [];
+  return objectsOf(items).flatMap((item: JsonObject) => {
+    const answers = objectsOf(item['answer']);
+    const values = joined(answers.map((answer) => choiceText(answer, 'value', language)));
+    const question = filled(item['text']) ?? filled(item['linkId']) ?? '';
+    const inner = [...answers.map((answer) => answer['item']), item['item']].flatMap((one) =>
+      answersOf(one, language, depth + 1),
+    );
+    return [...(isEmpty(values) ? [] : [[question, ': ', values]]), ...inner];
+  });
+}
+
+export const questionnaireRule: TypeRule = (response, context) => {
+  const status = byStatus(response);
+  const name = filled(at(response, '_questionnaire', 'extension', 'valueString'));
+  const form = referenceText(response['questionnaire'], response, context);
+  return {
+    kind: 'document',
+    ...status,
+    statement: name ?? (isEmpty(form) ? say('questionnaire') : form),
+    value: joined(answersOf(response['item'], context.language), '; '),
+    time: timeAt(response, ['authored'], context.language),
+  };
+};

@@ -1,0 +1,258 @@
+import { entryOf, resourceTypeOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import { absenceOf } from '../summary/absence.ts';
+import { siteOf } from '../datatypes/codeable-concept.ts';
+import { byStatus, reasonsOf, untilItsEnd } from './rule.ts';
+import type { Draft, TypeRule } from './rule.ts';
+import { elementsAt, firstAt, isForeignCode, timeAt, typeText } from '../datatypes/element.ts';
+import type { Word } from '../english.ts';
+import { narrativeText } from '../datatypes/narrative.ts';
+import { eachOnce, isEmpty, joined, say } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+import type { ReadKind } from '../types.ts';
+
+/** Where a type that needs no rule of its own has its name, what belongs to it, and its time: members, best first. */
+interface Members {
+  readonly kind: ReadKind;
+  /** Before the statement, when the type is not clear from it. */
+  readonly label?: Word;
+  readonly names: string;
+  readonly details?: string;
+  readonly times?: string;
+  /** It goes on until it ends, as every plan does; a visit is only over. */
+  readonly lasts?: boolean;
+}
+
+const GENERAL: Members = {
+  kind: 'other',
+  names: 'code title description name type category',
+  details: 'description outcome value[x] reasonCode',
+  times: 'effective performed occurrence period authoredOn dateTime date created issued recorded',
+};
+
+const TYPES: Readonly<Record<string, Members>> = {
+  Appointment: {
+    kind: 'plan',
+    names: 'description serviceType appointmentType specialty reasonCode',
+    details: 'reasonCode participant.actor comment patientInstruction',
+    times: 'period start requestedPeriod created',
+  },
+  Encounter: {
+    kind: 'act',
+    names: 'type serviceType class',
+    details: 'class reasonCode hospitalization.dischargeDisposition location.location serviceProvider',
+    times: 'period',
+  },
+  EpisodeOfCare: {
+    kind: 'act',
+    names: 'type',
+    details: 'managingOrganization',
+    times: 'period',
+    lasts: true,
+  },
+  CarePlan: {
+    kind: 'plan',
+    label: 'care-plan',
+    names: 'title category description addresses',
+    details: 'description',
+    times: 'period created',
+  },
+  CareTeam: {
+    kind: 'other',
+    label: 'care-team',
+    names: 'name category',
+    details: 'participant.member',
+    times: 'period',
+    lasts: true,
+  },
+  Goal: {
+    kind: 'plan',
+    label: 'goal',
+    names: 'description',
+    details: 'target.measure target.detail[x] target.due[x] achievementStatus',
+    times: 'start statusDate',
+  },
+  Device: {
+    kind: 'device',
+    names: 'type deviceName.name modelNumber',
+    details: 'manufacturer modelNumber safety note',
+    times: 'manufactureDate',
+  },
+  DeviceUseStatement: {
+    kind: 'device',
+    names: 'device',
+    details: 'bodySite reasonCode',
+    times: 'timing recordedOn',
+  },
+  Flag: { kind: 'alert', label: 'alert', names: 'code category', times: 'period' },
+  DetectedIssue: {
+    kind: 'alert',
+    label: 'alert',
+    names: 'code detail',
+    details: 'severity detail implicated mitigation.action',
+    times: 'identified',
+  },
+  RiskAssessment: {
+    kind: 'other',
+    label: 'risk',
+    names: 'code method',
+    details: 'mitigation',
+    times: 'occurrence',
+  },
+  ClinicalImpression: {
+    kind: 'other',
+    names: 'description code summary',
+    details: 'summary finding.itemCodeableConcept finding.itemReference',
+    times: 'effective date',
+  },
+  AdverseEvent: {
+    kind: 'other',
+    label: 'adverse-event',
+    names: 'event description',
+    details: 'severity seriousness outcome suspectEntity.instance',
+    times: 'date detected recordedDate',
+  },
+  ImagingStudy: {
+    kind: 'document',
+    names: 'description procedureCode modality series.modality',
+    details: 'series.bodySite series.laterality series.description',
+    times: 'started',
+  },
+  ImmunizationEvaluation: {
+    kind: 'other',
+    names: 'targetDisease',
+    details: 'doseStatus doseStatusReason',
+    times: 'date',
+  },
+  Specimen: {
+    kind: 'other',
+    label: 'specimen',
+    names: 'type',
+    details: 'condition collection.bodySite',
+    times: 'collection.collected receivedTime',
+  },
+  BodyStructure: {
+    kind: 'other',
+    names: 'location morphology description',
+    details: 'locationQualifier morphology description',
+  },
+  Communication: {
+    kind: 'document',
+    label: 'message',
+    names: 'topic category',
+    details: 'payload.content[x]',
+    times: 'sent received',
+  },
+  List: { kind: 'document', names: 'title code', details: 'emptyReason entry.item', times: 'date' },
+  Coverage: {
+    kind: 'other',
+    label: 'coverage',
+    names: 'type payor class.name',
+    details: 'payor subscriberId',
+    times: 'period',
+    lasts: true,
+  },
+  Claim: {
+    kind: 'other',
+    label: 'claim',
+    names: 'type item.productOrService',
+    details: 'item.productOrService total',
+    times: 'billablePeriod created',
+  },
+  ExplanationOfBenefit: {
+    kind: 'other',
+    label: 'claim',
+    names: 'type item.productOrService',
+    details: 'item.productOrService total.amount',
+    times: 'billablePeriod created',
+  },
+  ClaimResponse: {
+    kind: 'other',
+    label: 'claim',
+    names: 'type',
+    details: 'disposition outcome',
+    times: 'created',
+  },
+  Practitioner: { kind: 'person', names: 'name', details: 'qualification.code' },
+  PractitionerRole: {
+    kind: 'person',
+    names: 'practitioner code specialty organization',
+    details: 'specialty organization',
+    times: 'period',
+  },
+  RelatedPerson: {
+    kind: 'person',
+    names: 'name relationship',
+    details: 'relationship telecom',
+    times: 'period',
+  },
+  Organization: { kind: 'other', names: 'name type', details: 'type telecom' },
+  Location: { kind: 'other', names: 'name type description', details: 'address' },
+  Provenance: { kind: 'other', names: 'activity reason', details: 'agent.who', times: 'occurred recorded' },
+  AuditEvent: { kind: 'other', names: 'type', details: 'outcomeDesc agent.who', times: 'period recorded' },
+  Task: {
+    kind: 'order',
+    label: 'task',
+    names: 'description code',
+    details: 'reasonCode',
+    times: 'executionPeriod authoredOn',
+  },
+  SupplyDelivery: {
+    kind: 'act',
+    names: 'suppliedItem.itemCodeableConcept suppliedItem.itemReference type',
+    times: 'occurrence',
+  },
+  ResearchSubject: {
+    kind: 'other',
+    names: 'study',
+    details: 'actualArm assignedArm',
+    times: 'period',
+    lasts: true,
+  },
+  AppointmentResponse: {
+    kind: 'other',
+    names: 'appointment participantType',
+    details: 'comment',
+    times: 'start',
+  },
+};
+
+const split = (members: string | undefined): string[] => members?.split(' ') ?? [];
+
+const LASTING: ReadonlySet<ReadKind> = new Set(['alert', 'device', 'order', 'plan']);
+
+/** The rule for every type that has none of its own: name, what belongs to it, status, time; else its narrative. */
+export const memberRule: TypeRule = (resource, context) => {
+  const { language } = context;
+  const type = resourceTypeOf(resource);
+  const members = entryOf(TYPES, type) ?? GENERAL;
+  const absence = absenceOf(resource);
+  if (absence !== undefined) return { kind: members.kind, standing: 'excluded', statement: absence.text };
+  const lasts = members.lasts ?? LASTING.has(members.kind);
+  const status = byStatus(resource, lasts);
+  const name = firstAt(resource, split(members.names), context);
+  const details = eachOnce(
+    split(members.details).flatMap((path) => elementsAt(resource, path, context)),
+  ).filter((text) => JSON.stringify(text) !== JSON.stringify(name) && !isForeignCode(text));
+  const narrative = details.length === 0 ? narrativeText(resource['text']) : '';
+  const draft: Draft = {
+    kind: members.kind,
+    standing: status.standing,
+    labels: [...status.labels, labelOf(resource, members, name)],
+    statement: isEmpty(name) ? typeText(resource) : name,
+    qualifiers: [
+      siteOf(type === 'DeviceUseStatement' ? undefined : resource['bodySite'], language),
+      reasonsOf(resource, language),
+    ],
+    value: joined([...details, narrative]),
+    time: timeAt(resource, split(members.times ?? GENERAL.times), language),
+  };
+  return lasts ? untilItsEnd(draft, context.nowMs) : draft;
+};
+
+/** "General Hospital" may be a person, a place or a plan: the type says which, where the statement does not. */
+function labelOf(resource: JsonObject, { kind, label }: Members, name: Phrase): Phrase {
+  if (isEmpty(name)) return '';
+  if (label !== undefined) return say(label);
+  return kind !== 'other' && kind !== 'person' ? '' : typeText(resource);
+}

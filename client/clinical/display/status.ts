@@ -1,0 +1,137 @@
+import { entryOf, isObject, objectsOf, textOf } from '../resource.ts';
+import type { JsonObject, Resource } from '../resource.ts';
+import { codeOf } from './datatypes/codeable-concept.ts';
+import type { Word } from './english.ts';
+import { say } from './phrase.ts';
+import type { Phrase } from './phrase.ts';
+import type { Standing } from './types.ts';
+
+/** What a status does to the statement, and what a reader must be told of it. */
+interface StatusRule {
+  readonly standing: Standing;
+  /** Before the statement. */
+  readonly word?: Word;
+  /** Behind it: it holds as it stands, and may still change or has changed. */
+  readonly aside?: Phrase;
+}
+
+const rule = (standing: Standing, word: Word): StatusRule => ({ standing, word });
+const holds = (aside: Word): StatusRule => ({ standing: 'current', aside: say(aside) });
+const PLAIN: StatusRule = { standing: 'current' };
+
+/** Statuses that say what everybody takes for granted. */
+const SILENT =
+  'active final completed complete current available finished fulfilled accepted ready triaged checked-in';
+
+/** Status codes of all types of FHIR R4 that change what is said. */
+const STATUSES: Readonly<Record<string, StatusRule>> = {
+  ...Object.fromEntries(SILENT.split(' ').map((status) => [status, PLAIN])),
+  'entered-in-error': rule('void', 'entered-in-error'),
+  cancelled: rule('not-done', 'cancelled'),
+  canceled: rule('not-done', 'cancelled'),
+  revoked: rule('not-done', 'revoked'),
+  rejected: rule('not-done', 'rejected'),
+  declined: rule('not-done', 'declined'),
+  refused: rule('not-done', 'declined'),
+  noshow: rule('not-done', 'no-show'),
+  'not-done': rule('not-done', 'not-done'),
+  abandoned: rule('not-done', 'not-done'),
+  'not-taken': rule('not-done', 'not-taken'),
+  failed: rule('not-done', 'failed'),
+  aborted: rule('ended', 'aborted'),
+  stopped: rule('ended', 'stopped'),
+  ended: rule('ended', 'ended'),
+  terminated: rule('ended', 'ended'),
+  withdrawn: rule('ended', 'revoked'),
+  'off-study': rule('ended', 'ended'),
+  closed: rule('ended', 'closed'),
+  inactive: rule('ended', 'inactive'),
+  retired: rule('ended', 'retired'),
+  superseded: rule('ended', 'superseded'),
+  replaced: rule('ended', 'superseded'),
+  unavailable: rule('ended', 'unavailable'),
+  unsatisfactory: rule('ended', 'unsatisfactory'),
+  'on-hold': rule('ended', 'on-hold'),
+  onhold: rule('ended', 'on-hold'),
+  suspended: rule('ended', 'on-hold'),
+  draft: rule('proposed', 'draft'),
+  proposed: rule('proposed', 'proposed'),
+  pending: rule('proposed', 'pending'),
+  waitlist: rule('planned', 'waiting-list'),
+  requested: rule('planned', 'requested'),
+  received: rule('planned', 'requested'),
+  planned: rule('planned', 'planned'),
+  booked: rule('planned', 'booked'),
+  intended: rule('planned', 'planned'),
+  preparation: rule('planned', 'planned'),
+  'not-started': rule('planned', 'planned'),
+  scheduled: rule('planned', 'booked'),
+  registered: rule('planned', 'registered'),
+  arrived: rule('current', 'arrived'),
+  'in-progress': rule('current', 'in-progress'),
+  onleave: rule('current', 'in-progress'),
+  preliminary: holds('preliminary'),
+  partial: holds('partial'),
+  amended: holds('amended'),
+  corrected: holds('corrected'),
+  appended: holds('amended'),
+  unknown: holds('status-unknown'),
+};
+
+/** What ends when it is done: an order, a plan, the use of a drug. A visit or an operation only lies behind. */
+const DONE: Readonly<Record<string, StatusRule>> = {
+  completed: rule('ended', 'completed'),
+  fulfilled: rule('ended', 'completed'),
+  finished: rule('ended', 'ended'),
+};
+
+/** @param lasts whether a thing of this type goes on until it ends */
+export function statusRuleOf(resource: JsonObject, lasts = false): StatusRule {
+  const status = codeOf(resource['status'] ?? resource['lifecycleStatus'] ?? resource['participantStatus']);
+  const code = status
+    .trim()
+    .toLowerCase()
+    .replaceAll(/[\s_]+/g, '-');
+  if (code === '') return PLAIN;
+  // A status that we do not know is the record's own word, and not to be left out.
+  return (
+    (lasts ? entryOf(DONE, code) : undefined) ??
+    entryOf(STATUSES, code) ?? {
+      standing: 'current',
+      aside: code.replaceAll('-', ' '),
+    }
+  );
+}
+
+/** Dutch: this line of a drug's history ends its use. */
+export const STOP_TYPE = /^http:\/\/nictiz\.nl\/fhir\/.*StopType$/;
+/** Dutch: after how long a schedule with a pause in it starts again. */
+export const CYCLE = /^http:\/\/nictiz\.nl\/fhir\/.*RepeatPeriodCyclicalSchedule$/;
+/** Modifier extensions that this project reads. */
+const KNOWN_MODIFIERS = [
+  /^http:\/\/hl7\.org\/fhir\/StructureDefinition\/request-doNotPerform$/,
+  STOP_TYPE,
+  CYCLE,
+];
+
+/** Whether the modifiers of a resource or an element itself are known, those inside it aside. */
+export const isPlain = (element: JsonObject): boolean =>
+  textOf(element['implicitRules']) === undefined &&
+  objectsOf(element['modifierExtension']).every(({ url }) =>
+    KNOWN_MODIFIERS.some((known) => known.test(textOf(url) ?? '')),
+  );
+
+/**
+ * Whether every modifier of a resource is one that we read. FHIR R4 (extensibility, conformance rules): who does not
+ * know a modifierExtension or the rules that implicitRules names must not act on the resource as if they were not there.
+ */
+export function isSafe(resource: Resource | JsonObject, depth = 0): boolean {
+  if (depth > 8) return true;
+  if (!isPlain(resource)) return false;
+  return Object.entries(resource).every(
+    ([member, child]) =>
+      member === 'contained' ||
+      member === 'extension' ||
+      objectsOf(child).every((one) => !isObject(one) || isSafe(one, depth + 1)),
+  );
+}

@@ -1,0 +1,41 @@
+import type { JsonObject } from '../../resource.ts';
+import { codesOf, nameOf, RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
+import { isEmpty } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+import type { Reading } from '../types.ts';
+
+const NAMED =
+  /\b(red (blood )?cell|erythrocyte|blood group|irregular|allo-?|atypical)\W*antibod|^antibod(y|ies) (screen|identif)|\brai\b|indirect (coombs|antiglobulin)|(irreguläre|erythrozytäre) (anti|allo)|antikörpersuchtest|agglutinines? irr[ée]guli[èe]re|anticorps (anti-?[ée]rythrocytaire|irr[ée]gulier)|irregulaire (erytrocyten)?anti|anticuerpos irregulares/i;
+/** Antibodies by the group that they attack: `Anti-K`, `anti-Fy(a)`. */
+const BY_GROUP =
+  /^anti[- ](D|C|Cw|E|K|Kell|Fy\s?\(?[ab]\)?|Duffy|Jk\s?\(?[ab]\)?|Kidd|Le\s?\(?[ab]\)?|Lu\s?\(?[ab]\)?|M|N)(?![\w-])/i;
+const NEGATIVE =
+  /^\W*(neg|n[ée]g|not[- ](detected|found|present)|non?[- ]|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;
+
+/** Whether an observation is about antibodies against the red cells of others. */
+export function isRedCellAntibody({ code, valueCodeableConcept }: JsonObject): boolean {
+  const names = [code, valueCodeableConcept].map((concept) => nameOf(concept, 'en'));
+  return (
+    codesOf(code).some((one) => RED_CELL_ANTIBODIES.includes(one)) ||
+    names.some((name) => typeof name === 'string' && (NAMED.test(name) || BY_GROUP.test(name)))
+  );
+}
+
+/**
+ * Whether it found some. Once found they count for life, also when a later search finds none: their amount falls under
+ * what a test can see, and the next wrong unit of blood brings them back.
+ */
+export const hasAntibody = ({ value, parts }: Reading): boolean =>
+  [value, ...parts.map((part) => part.value)].some(
+    (found) => !isEmpty(found) && !NEGATIVE.test(leadOf(found)),
+  );
+
+/** What a phrase begins with: written words, or the key of ours. */
+const leadOf = (phrase: Phrase): string =>
+  typeof phrase === 'string'
+    ? phrase
+    : 'word' in phrase
+      ? phrase.word
+      : 'date' in phrase
+        ? phrase.date
+        : leadOf(phrase.find((part) => !isEmpty(part)) ?? '');

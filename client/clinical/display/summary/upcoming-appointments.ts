@@ -1,0 +1,61 @@
+import { objectsOf, resourceTypeOf, textOf } from '../../resource.ts';
+import type { JsonObject, Resource } from '../../resource.ts';
+import { endMsOf, timeMsOf } from '../datatypes/date.ts';
+import { valuePhrase } from '../line.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
+import { joined } from '../phrase.ts';
+import type { Phrase } from '../phrase.ts';
+import { readingOf } from '../display-resource.ts';
+import type { RecordContext } from '../record-context.ts';
+
+/** An appointment that lies ahead. */
+export interface ComingAppointment {
+  readonly resource: Resource;
+  readonly what: Phrase;
+  /** With whom, where, and what to bear in mind: as every list of the record says it. */
+  readonly aside: Phrase;
+  /** `Booked`, `Cancelled`. */
+  readonly status: Phrase;
+  /** It does not take place. */
+  readonly isOff: boolean;
+  /** FHIR date, as it was written. */
+  readonly start: string;
+}
+
+const MINUTE_MS = 60_000;
+
+/** Appointments of the record that are not over, the next first. What has no time is in the record alone. */
+export function comingAppointments(context: RecordContext): ComingAppointment[] {
+  return context.resources
+    .filter((one) => resourceTypeOf(one) === 'Appointment' && !context.isSuperseded(one))
+    .flatMap((resource) => comingOf(resource, context) ?? [])
+    .toSorted((a, b) => (timeMsOf(a.start) ?? 0) - (timeMsOf(b.start) ?? 0));
+}
+
+function comingOf(resource: Resource, context: RecordContext): ComingAppointment | undefined {
+  const time = timeOf(resource);
+  if (time === undefined || time.endMs < context.nowMs) return undefined;
+  const reading = readingOf(resource, context);
+  const { standing, labels, statement } = reading;
+  // Somebody entered it by mistake, or it has taken place before its time.
+  if (standing === 'void' || standing === 'ended') return undefined;
+  return {
+    resource,
+    what: statement,
+    aside: valuePhrase(reading),
+    status: joined(labels),
+    isOff: standing === 'not-done',
+    start: time.start,
+  };
+}
+
+/** The period that was asked for counts as long as there is no other. */
+function timeOf(appointment: JsonObject): { start: string; endMs: number } | undefined {
+  const period =
+    appointment['start'] === undefined ? objectsOf(appointment['requestedPeriod'])[0] : appointment;
+  const [start, end] = [textOf(period?.['start']), textOf(period?.['end'])];
+  const lastMs = endMsOf(end ?? start ?? '');
+  if (start === undefined || lastMs === undefined) return undefined;
+  const minutes = end === undefined ? (decimalOf(appointment['minutesDuration']) ?? 0) : 0;
+  return { start, endMs: lastMs + minutes * MINUTE_MS };
+}

@@ -1,0 +1,105 @@
+import { objectsOf } from '../resource.ts';
+import type { JsonObject } from '../resource.ts';
+import { DEPTH_MAX, isMovedDate, SAMPLES } from './deidentify.ts';
+
+export interface Finding {
+  /** Member names from the root, e.g. `component.code.text`. */
+  readonly path: string;
+  readonly what: 'identifying member' | 'date below the year' | 'contact or number' | 'free text';
+}
+
+const IDENTIFYING = new Set([
+  'name',
+  'telecom',
+  'address',
+  'identifier',
+  'photo',
+  'contact',
+  'text',
+  'div',
+  'note',
+  'contained',
+  'extension',
+  'modifierExtension',
+  'serialNumber',
+  'udiCarrier',
+  'url',
+  'attachment',
+  'data',
+  'performer',
+  'recorder',
+  'asserter',
+  'encounter',
+  'display',
+  'valueString',
+  'lotNumber',
+  'location',
+]);
+const FULL_DATE = /\b\d{4}-\d{2}|\b\d{1,2}[./]\d{1,2}[./]\d{2,4}\b/;
+const PSEUDONYM = /^Patient\/[0-9a-f]{24}$/;
+/** An e-mail address, a telephone or social security number, an IP address. */
+const CONTACT = /\S+@\S+\.\S+|\b\d{3}-\d{2}-\d{4}\b|(?:\+|\b00)\d[\d ()/-]{6,}\d|\b\d{1,3}(?:\.\d{1,3}){3}\b/;
+
+/** Words of a value set, as FHIR writes them: what else stands there somebody wrote. */
+const CODE_WORD = /^[a-z]+(?:-[a-z]+)*$/;
+const GENDERS: ReadonlySet<string> = new Set(['male', 'female', 'other', 'unknown']);
+/** Members whose texts are no words of a value set. */
+const WRITTEN: ReadonlySet<string> = new Set([
+  'unit',
+  'comparator',
+  'reference',
+  'data',
+  'resourceType',
+  'id',
+]);
+const YEAR = /^\d{4}$/;
+/** Whole numbers with neither unit nor meaning are counts up to here; a postal code or a file number has more digits. */
+const COUNT_MAX = 9_999;
+
+const DAY = /^\d{4}-\d{2}-\d{2}$/;
+
+function findingIn(text: string, name: string, areMoved: boolean): Finding['what'] | undefined {
+  if (areMoved && isMovedDate(name) && DAY.test(text)) return undefined;
+  // Codes have hyphens and dots of their own, and stand under a published system.
+  if (name === 'system') return undefined;
+  if (name === 'code') return /[\s@]|:\/\//.test(text) ? 'contact or number' : undefined;
+  if (FULL_DATE.test(text)) return 'date below the year';
+  if (CONTACT.test(text)) return 'contact or number';
+  const isWord = name === 'gender' ? GENDERS.has(text) : CODE_WORD.test(text) || YEAR.test(text);
+  return isWord || WRITTEN.has(name) ? undefined : 'free text';
+}
+
+/** `data` is an attachment everywhere but here, and only when there is nothing but numbers in it. */
+const isSamples = (name: string, child: unknown, path: readonly string[]): boolean =>
+  name === 'data' && path.at(-1) === 'valueSampledData' && typeof child === 'string' && SAMPLES.test(child);
+
+/**
+ * The second look at what is to leave, written apart from the first: everything in it that Safe Harbor names. An
+ * export refuses a resource with a finding. It sees fields and patterns, not meaning. `areMoved`: days are not the true ones.
+ */
+export function safeHarborFindings(
+  value: unknown,
+  path: readonly string[] = [],
+  areMoved = false,
+): Finding[] {
+  if (path.length > DEPTH_MAX * 2) return [{ path: path.join('.'), what: 'identifying member' }];
+  if (Array.isArray(value)) return value.flatMap((one: unknown) => safeHarborFindings(one, path, areMoved));
+  const here = path.join('.');
+  if (typeof value === 'string') {
+    // A pseudonym of this export may begin like a telephone number.
+    if (path.at(-1) === 'reference' && PSEUDONYM.test(value)) return [];
+    const what = findingIn(value, path.at(-1) ?? '', areMoved);
+    return what === undefined ? [] : [{ path: here, what }];
+  }
+  if (typeof value === 'number' && path.at(-1) === 'valueInteger' && value > COUNT_MAX)
+    return [{ path: here, what: 'contact or number' }];
+  return objectsOf(value).flatMap((object: JsonObject) =>
+    Object.entries(object).flatMap(([name, child]): Finding[] =>
+      isSamples(name, child, path)
+        ? []
+        : IDENTIFYING.has(name)
+          ? [{ path: [...path, name].join('.'), what: 'identifying member' }]
+          : safeHarborFindings(child, [...path, name], areMoved),
+    ),
+  );
+}

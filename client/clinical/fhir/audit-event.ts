@@ -1,0 +1,186 @@
+import { toHex, utf8 } from '#crypto';
+import type { Authored } from './encode-resource.ts';
+import { toBase64 } from './attachment.ts';
+import { GRANT_SYSTEM, PERSON_SYSTEM, personReference, purposeConcept } from './consent.ts';
+
+/** One line of a patient's proven audit list, as `client.audit.whoHasSeen` gives it. */
+export interface AuditFacts {
+  readonly kind: string;
+  readonly height: number;
+  readonly timeMs: number;
+  readonly transaction: Uint8Array;
+  readonly actor: Uint8Array;
+  readonly subject: Uint8Array | null;
+  readonly grant: Uint8Array | null;
+  readonly records: readonly Uint8Array[];
+  readonly action: string | null;
+  /** Whose word the line is: of the ledger, or of somebody's client. */
+  readonly recordedBy?: 'ledger' | 'client';
+}
+
+const DCM = 'http://dicom.nema.org/resources/ontology/DCM';
+const INTERACTION = 'http://hl7.org/fhir/restful-interaction';
+const ENTITY_TYPE = 'http://terminology.hl7.org/CodeSystem/audit-entity-type';
+const OBJECT_ROLE = 'http://terminology.hl7.org/CodeSystem/object-role';
+/** Integrating the Healthcare Enterprise, Basic Audit Log Patterns. */
+const BALP = 'https://profiles.ihe.net/ITI/BALP/StructureDefinition/';
+const CHAIN_SYSTEM = 'urn:phr-mesh:chain';
+const EMERGENCY: ReadonlySet<string> = new Set(['ETREAT', 'BTG']);
+
+interface AuditContext {
+  readonly patient: string;
+  readonly chainId: string;
+  readonly purpose?: string;
+}
+
+interface Pattern {
+  readonly action: 'C' | 'R' | 'U' | 'E';
+  readonly interaction: 'create' | 'read' | 'update' | 'search-type';
+  readonly profile: 'PatientCreate' | 'PatientRead' | 'PatientUpdate' | 'PatientQuery';
+}
+
+function patternOf({ kind, action }: AuditFacts): Pattern {
+  if (action === 'search' || kind === 'access.search')
+    return { action: 'E', interaction: 'search-type', profile: 'PatientQuery' };
+  if (kind.startsWith('access.')) return { action: 'R', interaction: 'read', profile: 'PatientRead' };
+  if (kind === 'record.anchor' || kind.endsWith('.create') || kind.endsWith('.request'))
+    return { action: 'C', interaction: 'create', profile: 'PatientCreate' };
+  return { action: 'U', interaction: 'update', profile: 'PatientUpdate' };
+}
+
+const entityType = (code: string, display: string) => ({ system: ENTITY_TYPE, code, display });
+const objectRole = (code: string, display: string) => ({ system: OBJECT_ROLE, code, display });
+const identified = (system: string, value: string) => ({ what: { identifier: { system, value } } });
+const TRANSACTION_SYSTEM = 'urn:phr-mesh:transaction';
+const RECORD_SYSTEM = 'urn:phr-mesh:record';
+const sourceRole = () => ({ coding: [{ system: DCM, code: '110153', display: 'Source Role ID' }] });
+const destinationRole = () => ({ coding: [{ system: DCM, code: '110152', display: 'Destination Role ID' }] });
+const chainReference = (chainId: string) => ({ identifier: { system: CHAIN_SYSTEM, value: chainId } });
+const patientEntity = (patient: string) => ({
+  what: personReference(patient, 'Patient'),
+  type: entityType('1', 'Person'),
+  role: objectRole('1', 'Patient'),
+});
+const detailOf = (line: AuditFacts) => [
+  { type: 'kind', valueString: line.kind },
+  { type: 'block', valueString: String(line.height) },
+  ...(line.action === null ? [] : [{ type: 'action', valueString: line.action }]),
+  ...(line.recordedBy === undefined ? [] : [{ type: 'recordedBy', valueString: line.recordedBy }]),
+];
+
+/**
+ * Client and server by the way that the data go. People and networks are reached here by keys, so these are their network
+ * addresses; those of TCP are on no ledger.
+ */
+function agentsOf(actor: string, chainId: string, isRead: boolean) {
+  const [source, destination] = [sourceRole(), destinationRole()];
+  const uri = (address: string) => ({ address, type: '5' as const });
+  return [
+    {
+      type: isRead ? destination : source,
+      who: personReference(actor),
+      requestor: true,
+      network: uri(`${PERSON_SYSTEM}:${actor}`),
+    },
+    {
+      type: isRead ? source : destination,
+      who: chainReference(chainId),
+      requestor: false,
+      network: uri(`${CHAIN_SYSTEM}:${chainId}`),
+    },
+  ];
+}
+
+/** The one object that an event is about: what was asked, a record, else the grant or the transaction itself. */
+function objectOf(
+  { grant }: AuditFacts,
+  hash: string,
+  { record, isQuery }: { record?: string; isQuery: boolean },
+) {
+  const type = entityType('2', 'System Object');
+  // What was searched for is sealed: the query is the transaction that it stands in.
+  if (isQuery)
+    return { type, role: objectRole('24', 'Query'), query: toBase64(utf8(`${TRANSACTION_SYSTEM}:${hash}`)) };
+  const role = objectRole('4', 'Domain Resource');
+  if (record !== undefined) return { ...identified(RECORD_SYSTEM, record), type, role };
+  if (grant !== null) return { ...identified(GRANT_SYSTEM, toHex(grant)), type, role };
+  return { ...identified(TRANSACTION_SYSTEM, hash), type, role };
+}
+
+/**
+ * An audit line as FHIR AuditEvents in the patterns of IHE BALP, which take one object each: an event for every record
+ * that was read. With an emergency purpose the subtype is DICOM 110127 "Emergency Override Started". The purpose is on
+ * the ledger as a commitment only, so whoever exports says it.
+ */
+export function auditEventsOf(line: AuditFacts, context: AuditContext): Authored<'AuditEvent'>[] {
+  if (patternOf(line).profile === 'PatientQuery' || line.records.length === 0)
+    return [eventOf(line, context)];
+  return line.records.map((record, i) => eventOf(line, context, toHex(record), i));
+}
+
+/** The event for the record at `index` in the line, or for the whole line if no record is given. */
+function eventOf(
+  line: AuditFacts,
+  context: AuditContext,
+  record?: string,
+  index = 0,
+): Authored<'AuditEvent'> {
+  const { action, interaction, profile } = patternOf(line);
+  const isQuery = profile === 'PatientQuery';
+  const hash = toHex(line.transaction);
+  const { purpose, chainId } = context;
+  const isEmergency = purpose !== undefined && EMERGENCY.has(purpose);
+  const other = entityType('4', 'Other');
+  return {
+    resourceType: 'AuditEvent',
+    id: `line-${hash.slice(0, 40)}${index === 0 ? '' : `-${index}`}`,
+    meta: { profile: [`${BALP}IHE.BasicAudit.${profile}`] },
+    type: {
+      system: 'http://terminology.hl7.org/CodeSystem/audit-event-type',
+      code: 'rest',
+      display: 'Restful Operation',
+    },
+    subtype: [
+      { system: INTERACTION, code: interaction, display: interaction },
+      ...(isEmergency ? [{ system: DCM, code: '110127', display: 'Emergency Override Started' }] : []),
+    ],
+    action,
+    recorded: new Date(line.timeMs).toISOString(),
+    outcome: '0',
+    ...(purpose === undefined ? {} : { purposeOfEvent: [purposeConcept(purpose)] }),
+    agent: agentsOf(toHex(line.actor), chainId, profile === 'PatientRead'),
+    source: { observer: chainReference(chainId) },
+    entity: [
+      patientEntity(context.patient),
+      objectOf(line, hash, { isQuery, ...(record === undefined ? {} : { record }) }),
+      { ...identified(TRANSACTION_SYSTEM, hash), type: other, detail: detailOf(line) },
+      ...(line.grant === null ? [] : [{ ...identified(GRANT_SYSTEM, toHex(line.grant)), type: other }]),
+    ],
+  };
+}
+
+/**
+ * An audit line as a single AuditEvent that lists all of its records, exactly as the first release wrote it.
+ *
+ * @deprecated Use `auditEventsOf`. These events do not conform to the BALP profiles that they name.
+ */
+export function auditEventOf(line: AuditFacts, context: AuditContext): Authored<'AuditEvent'> {
+  const resource = (system: string, id: Uint8Array) => ({
+    ...identified(system, toHex(id)),
+    type: entityType('2', 'System Object'),
+    role: objectRole('4', 'Domain Resource'),
+  });
+  return {
+    ...eventOf(line, context),
+    agent: [
+      { type: sourceRole(), who: chainReference(context.chainId), requestor: false },
+      { type: destinationRole(), who: personReference(toHex(line.actor)), requestor: true },
+    ],
+    entity: [
+      patientEntity(context.patient),
+      { ...resource(TRANSACTION_SYSTEM, line.transaction), detail: detailOf(line) },
+      ...(line.grant === null ? [] : [resource(GRANT_SYSTEM, line.grant)]),
+      ...line.records.map((record) => resource(RECORD_SYSTEM, record)),
+    ],
+  };
+}

@@ -1,0 +1,137 @@
+import { holdingSectionOf } from '../display/summary/key-information.ts';
+import { ENGLISH, recordContextOf, summaryOf } from '../display/index.ts';
+import type { RecordContext } from '../display/index.ts';
+import { subjectOf } from '../display/record-context.ts';
+import { at, isObject, objectsOf, textOf } from '../resource.ts';
+import type { Resource } from '../resource.ts';
+import { summaryRecord } from './ips-entries.ts';
+import type { SummaryEntry } from './ips-composition.ts';
+
+/** Findings that are read together. */
+const SIFTED_AT_ONCE = 512;
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+/** They say whose record it is. */
+const WHOSE: ReadonlySet<string> = new Set(['Patient', 'Composition']);
+/** Of these a summary has the newest under each name. */
+const FINDINGS: ReadonlySet<string> = new Set(['Observation', 'DiagnosticReport']);
+
+type RecordInit = Omit<Parameters<typeof summaryRecord>[1], 'nowMs'>;
+
+/**
+ * What `summaryRecord` makes of a whole record, as far as a summary has it, without the record being in memory: that of a life
+ * with a wearable fits none. Held are the key information, the newest finding under each name, and all ids; the rest is read
+ * again some at a time, each with its other versions and with what it refers to, so that it reads as it does in the whole.
+ */
+export class SummarySieve<Name> {
+  readonly #read: (name: Name) => readonly Resource[];
+  readonly #nowMs: number;
+  readonly #alone: RecordContext;
+  readonly #names: Name[] = [];
+  /** Places among the names. */
+  readonly #byId = new Map<string, number[]>();
+  readonly #always: number[] = [];
+  readonly #findings: number[] = [];
+  /** For each resource as little as says whom it is about; the same for all that say the same. */
+  readonly #subjects: Resource[] = [];
+  readonly #stubs = new Map<string, Resource>();
+
+  /** @param read gives again what was added under a name */
+  constructor(read: (name: Name) => readonly Resource[], nowMs: number) {
+    this.#read = read;
+    this.#nowMs = nowMs;
+    this.#alone = recordContextOf([], { nowMs });
+  }
+
+  add(name: Name, resources: readonly Resource[]): void {
+    const place = this.#names.push(name) - 1;
+    for (const resource of resources) {
+      const { resourceType } = resource;
+      const id = textOf(resource['id']);
+      if (id !== undefined) this.#byId.set(id, [...(this.#byId.get(id) ?? []), place]);
+      this.#subjects.push(WHOSE.has(resourceType) ? resource : this.#stubOf(resource));
+      // An empty list may say that there is no allergy.
+      if (WHOSE.has(resourceType) || resourceType === 'List' || holdingSectionOf(resource, this.#alone))
+        this.#always.push(place);
+      else if (FINDINGS.has(resourceType)) this.#findings.push(place);
+    }
+  }
+
+  /** @param onStep is told how many findings have been read, of how many */
+  async record(
+    init: RecordInit,
+    onStep: (done: number, total: number) => Promise<void> | void = () => undefined,
+  ): Promise<ReturnType<typeof summaryRecord>> {
+    const nowMs = this.#nowMs;
+    // Whose record it is goes by how many name her, so it is asked of the whole.
+    const known = init.known ?? recordContextOf(this.#subjects, { nowMs }).patient ?? undefined;
+    const people = this.#always.filter((place) => this.#at(place).some(isPatient));
+    const recordOf = (places: readonly number[]) => {
+      const found = this.#entriesOf([...people, ...places], init.freshUrl);
+      const entries = [...found].map(([fullUrl, { resource }]) => ({ fullUrl, resource }));
+      return { found, record: summaryRecord(entries, { ...init, known, nowMs }) };
+    };
+    let newest: number[] = [];
+    for (let from = 0; from < this.#findings.length; from += SIFTED_AT_ONCE) {
+      const some = this.#findings.slice(from, from + SIFTED_AT_ONCE);
+      const { found, record } = recordOf([...newest, ...some]);
+      newest = namedIn(record, nowMs).flatMap((url) => found.get(url)?.place ?? []);
+      await onStep(from + some.length, this.#findings.length);
+    }
+    return recordOf([...this.#always, ...newest]).record;
+  }
+
+  #at(place: number): readonly Resource[] {
+    return this.#read(this.#names[place] as Name);
+  }
+
+  /** By full URL, in the order of the whole: these, their other versions, and whatever they lead to. */
+  #entriesOf(places: readonly number[], freshUrl: () => string) {
+    const read = new Map<number, readonly Resource[]>();
+    const wanted = new Set(places);
+    for (const place of wanted) {
+      const resources = this.#at(place);
+      read.set(place, resources);
+      for (const id of resources.flatMap((one) => [textOf(one['id']) ?? '', ...idsNamedIn(one)]))
+        for (const other of this.#byId.get(id) ?? []) wanted.add(other);
+    }
+    const found = new Map<string, { resource: Resource; place: number }>();
+    for (const [place, resources] of [...read].toSorted(([a], [b]) => a - b)) {
+      for (const resource of resources) {
+        const id = textOf(resource['id']) ?? '';
+        found.set(UUID.test(id) ? `urn:uuid:${id}` : freshUrl(), { resource, place });
+      }
+    }
+    return found;
+  }
+
+  #stubOf(resource: Resource): Resource {
+    const subject = subjectOf(resource);
+    const isInside = textOf(at(subject, 'reference'))?.startsWith('#') === true;
+    const contained = isInside ? objectsOf(resource['contained']).filter(isPatient) : [];
+    const stub = { resourceType: 'Basic', subject, contained };
+    const key = JSON.stringify(stub);
+    if (!this.#stubs.has(key)) this.#stubs.set(key, stub);
+    return this.#stubs.get(key) ?? stub;
+  }
+}
+
+const isPatient = (resource: Readonly<Record<string, unknown>>): boolean =>
+  resource['resourceType'] === 'Patient';
+
+/** Full URLs of what the summary of this record names. */
+function namedIn(record: { patient: SummaryEntry; entries: SummaryEntry[] }, nowMs: number): string[] {
+  const all = [record.patient, ...record.entries];
+  const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
+  const context = recordContextOf([...urls.values()], { nowMs, urls, known: record.patient.resource });
+  const named = new Set(summaryOf(context, ENGLISH).flatMap(({ resources }) => resources));
+  return all.filter(({ resource }) => named.has(resource)).map(({ fullUrl }) => fullUrl);
+}
+
+/** What the references anywhere in a value may lead to: `Type/id`, with a base or a version, or `urn:uuid:id`. */
+function idsNamedIn(value: unknown): string[] {
+  if (Array.isArray(value)) return value.flatMap(idsNamedIn);
+  if (!isObject(value)) return [];
+  const reference = textOf(value['reference'])?.replace(/\/_history\/[^/]+$/, '');
+  const own = reference?.replace(/^urn:uuid:|^.*\//, '') ?? [];
+  return [own, ...Object.values(value).flatMap(idsNamedIn)].flat();
+}

@@ -1,0 +1,159 @@
+import { ENGLISH, recordContextOf, summaryOf } from '../display/index.ts';
+import type { SummarySection } from '../display/index.ts';
+import { objectsOf } from '../resource.ts';
+import type { Resource } from '../resource.ts';
+import { escapeMarkup } from '../escape-markup.ts';
+import type { Authored } from './encode-resource.ts';
+import { ABSENT } from './ips-entries.ts';
+
+/** A resource with the full URL under which others refer to it. */
+export interface SummaryEntry {
+  readonly fullUrl: string;
+  readonly resource: Resource;
+}
+
+/** A list of lines as narrative: escaped text only, so that nothing from a record becomes markup. */
+export function narrativeOf(lines: readonly string[]) {
+  const items = lines.map((line) => `<li>${escapeMarkup(line)}</li>`).join('');
+  return {
+    status: 'generated' as const,
+    div: `<div xmlns="http://www.w3.org/1999/xhtml"><ul>${items}</ul></div>`,
+  };
+}
+
+const LINES_MAX = 200;
+/** Entries a section keeps, newest first; a summary is not the record. */
+const SECTION_ENTRIES_MAX = 500;
+
+/** What sections of the guide may refer to, where our summary has other types as well (Composition-uv-ips). */
+const TYPES: Readonly<Record<string, string>> = {
+  '10160-0': 'MedicationStatement MedicationRequest MedicationAdministration MedicationDispense',
+  '48765-2': 'AllergyIntolerance',
+  '11450-4': 'Condition',
+  '11369-6': 'Immunization',
+  '47519-4': 'Procedure',
+  '10162-6': 'Observation',
+  '30954-2': 'Observation DiagnosticReport',
+  '8716-3': 'Observation',
+  '42348-3': 'Consent',
+  '46264-8': 'DeviceUseStatement',
+  '104605-1': 'Flag',
+};
+const fits = (code: string, { resource: { resourceType } }: SummaryEntry): boolean =>
+  resourceType === 'DocumentReference' || (TYPES[code]?.split(' ').includes(resourceType) ?? true);
+/** These three have an entry, or say why there is none (ips-comp-1). */
+const REQUIRED: ReadonlySet<string> = new Set(['10160-0', '48765-2', '11450-4']);
+
+/** Entries of other types are kept for programs in a section of their own, which the guide leaves open. */
+function othersOf(entries: readonly SummaryEntry[]) {
+  if (entries.length === 0) return [];
+  return [
+    {
+      title: 'Coded entries',
+      code: { text: 'Coded entries' },
+      text: narrativeOf(['the coded form of advance directives, alerts and devices that are listed above']),
+      entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })),
+    },
+  ];
+}
+
+/** The patient with a name and a date of birth, or with the word that they are unknown, as Patient-uv-ips demands. */
+export function summaryPatient(patient: Resource): Resource {
+  const isNamed = objectsOf(patient['name']).some((name) =>
+    ['text', 'family', 'given', '_text'].some((part) => name[part] !== undefined),
+  );
+  const isBorn = patient['birthDate'] !== undefined || patient['_birthDate'] !== undefined;
+  if (isNamed && isBorn) return patient;
+  // The type first, as everywhere: summaries are compared as texts.
+  const { resourceType, ...members } = patient;
+  return {
+    resourceType,
+    ...members,
+    ...(isNamed ? {} : { name: [{ _text: ABSENT }] }),
+    ...(isBorn ? {} : { _birthDate: ABSENT }),
+  };
+}
+
+function sectionOf({ title, code, lines, empty }: SummarySection, all: readonly SummaryEntry[]) {
+  const entries = all.filter((entry) => fits(code, entry));
+  const shown = lines.slice(0, LINES_MAX);
+  if (lines.length > LINES_MAX) shown.push(`and ${lines.length - LINES_MAX} more in the coded entries`);
+  const emptyReason = (reason: string) => ({
+    coding: [{ system: 'http://terminology.hl7.org/CodeSystem/list-empty-reason', code: reason }],
+  });
+  return {
+    title,
+    code: { coding: [{ system: 'http://loinc.org', code }] },
+    text: narrativeOf(shown),
+    ...(entries.length > 0 ? { entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })) } : {}),
+    ...(empty !== null
+      ? { emptyReason: emptyReason(empty) }
+      : entries.length === 0 && REQUIRED.has(code)
+        ? { emptyReason: emptyReason('unavailable') }
+        : {}),
+  };
+}
+
+export interface SummaryInit {
+  /** `urn:uuid:` of the document itself, and of its Composition. */
+  readonly documentId: string;
+  readonly compositionId: string;
+  readonly patient: SummaryEntry;
+  /** FHIR reference of who made the summary: the patient herself, or a device. */
+  readonly author: string;
+  readonly timeMs: number;
+  readonly entries: readonly SummaryEntry[];
+}
+
+/**
+ * The Composition of an International Patient Summary, and the entries that it names, in order. Its text is what
+ * `summaryOf` reads: nothing that was struck, refuted or ended, and "none" only where somebody said so.
+ */
+export function composeSummary(init: SummaryInit): {
+  composition: Authored<'Composition'>;
+  entries: SummaryEntry[];
+} {
+  const all = [init.patient, ...init.entries];
+  const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
+  const entryOf = new Map(all.map((entry) => [entry.resource, entry]));
+  const context = recordContextOf([...urls.values()], {
+    nowMs: init.timeMs,
+    urls,
+    known: init.patient.resource,
+  });
+  const sections = summaryOf(context, ENGLISH).map((section) => ({
+    section,
+    entries: section.resources
+      .slice(0, SECTION_ENTRIES_MAX)
+      .flatMap((resource) => entryOf.get(resource) ?? []),
+  }));
+  const date = new Date(init.timeMs).toISOString();
+  const composition: Authored<'Composition'> = {
+    resourceType: 'Composition',
+    meta: { profile: ['http://hl7.org/fhir/uv/ips/StructureDefinition/Composition-uv-ips'] },
+    status: 'final',
+    type: {
+      coding: [{ system: 'http://loinc.org', code: '60591-5', display: 'Patient summary Document' }],
+    },
+    subject: { reference: init.patient.fullUrl },
+    date,
+    author: [{ reference: init.author }],
+    title: 'Patient summary',
+    confidentiality: 'N',
+    section: [
+      ...sections.map(({ section, entries }) => sectionOf(section, entries)),
+      ...othersOf(
+        sections.flatMap(({ section, entries }) => entries.filter((entry) => !fits(section.code, entry))),
+      ),
+    ],
+  };
+  const entries = sections.flatMap((section) => section.entries);
+  // A drug or device that is named by reference has its name there.
+  const named = entries.flatMap(({ resource }) =>
+    ['medicationReference', 'device'].flatMap((member) => {
+      const found = context.resolve(resource[member], resource);
+      return (found && entryOf.get(found)) ?? [];
+    }),
+  );
+  return { composition, entries: [...new Set([...entries, ...named])] };
+}

@@ -1,0 +1,169 @@
+import { codingsOf, objectsOf, textOf } from '../resource.ts';
+import type { JsonObject, Resource } from '../resource.ts';
+import { personReference } from './consent.ts';
+
+/** What people write into the key information by hand. */
+export const KEY_ENTRY_KINDS = ['allergy', 'condition', 'drug'] as const;
+export type KeyEntryKind = (typeof KEY_ENTRY_KINDS)[number];
+
+/** An entry as a form has it; texts are empty where nothing was said. */
+export interface KeyEntry {
+  readonly kind: KeyEntryKind;
+  /** To what, which condition, which drug. */
+  readonly name: string;
+  /** What it does to her, or how the drug is taken. */
+  readonly detail: string;
+  readonly severity: '' | 'mild' | 'moderate' | 'severe';
+  /** `2009`, `2009-03` or `2009-03-12`. */
+  readonly since: string;
+  /** It holds no more. */
+  readonly isOver: boolean;
+  readonly note: string;
+  /** Instead of an entry: that she has none. */
+  readonly isNone: boolean;
+}
+
+const SEVERITIES = ['mild', 'moderate', 'severe'] as const;
+const HL7 = 'http://terminology.hl7.org/CodeSystem/';
+const IPS = 'http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips';
+const NONE: Readonly<Record<KeyEntryKind, { code: string; display: string }>> = {
+  allergy: { code: 'no-known-allergies', display: 'No known allergies' },
+  condition: { code: 'no-known-problems', display: 'No known problems' },
+  drug: { code: 'no-known-medications', display: 'No known medications' },
+};
+const TYPES: Readonly<Record<KeyEntryKind, string>> = {
+  allergy: 'AllergyIntolerance',
+  condition: 'Condition',
+  drug: 'MedicationStatement',
+};
+
+export interface KeyEntryAuthor {
+  readonly id: string;
+  /** `Patient/…` of whom it is about. */
+  readonly subject: string;
+  /** Hex id of who writes it; a professional's word is confirmed. */
+  readonly author: string;
+  readonly isProfessional: boolean;
+  /** With zone. */
+  readonly now: string;
+}
+
+const coded = (system: string, code: string) => ({ coding: [{ system: HL7 + system, code }] });
+
+/**
+ * An entry as a FHIR resource. `before`: what it corrects; of that everything stays that the form does not have, and what it
+ * has and nobody changed keeps its codes.
+ */
+export function keyEntryResource(entry: KeyEntry, by: KeyEntryAuthor, before?: Resource): Resource {
+  const was = before && keyEntryOf(before);
+  const isChanged = (...fields: (keyof KeyEntry)[]): boolean =>
+    was === undefined || fields.some((field) => was[field] !== entry[field]);
+  const changes: JsonObject = {
+    ...(before === undefined ? firstWords(entry, by) : { text: undefined, meta: updated(before, by) }),
+    ...(isChanged('name', 'isNone') ? named(entry) : {}),
+    ...(isChanged('isOver') ? stated(entry) : {}),
+    ...(isChanged('since') ? begun(entry) : {}),
+    ...(isChanged('detail', 'severity') ? detailed(entry, before) : {}),
+    ...(isChanged('note') ? { note: filled(entry.note, (text) => [{ text }]) } : {}),
+  };
+  const all = Object.entries({ ...before, ...changes, resourceType: TYPES[entry.kind] });
+  return Object.fromEntries(all.filter(([, value]) => value !== undefined)) as Resource;
+}
+
+/** Undefined takes a member away. */
+const filled = <T>(text: string, make: (text: string) => T): T | undefined =>
+  text.trim() === '' ? undefined : make(text.trim());
+
+const updated = (before: Resource, { now }: KeyEntryAuthor): JsonObject => ({
+  ...objectsOf(before['meta'])[0],
+  lastUpdated: now,
+});
+
+/** What is said once, by whoever wrote it first. */
+function firstWords(
+  { kind }: KeyEntry,
+  { id, subject, author, isProfessional, now }: KeyEntryAuthor,
+): JsonObject {
+  const about = { reference: subject };
+  const writer = personReference(author, isProfessional ? 'Practitioner' : 'Patient');
+  if (kind === 'drug') return { id, subject: about, dateAsserted: now, informationSource: writer };
+  const [system, member] =
+    kind === 'allergy' ? ['allergyintolerance-verification', 'patient'] : ['condition-ver-status', 'subject'];
+  return {
+    id,
+    [member]: about,
+    recordedDate: now,
+    recorder: writer,
+    ...(isProfessional ? { verificationStatus: coded(system, 'confirmed') } : {}),
+  };
+}
+
+function named({ kind, name, isNone }: KeyEntry): JsonObject {
+  const concept = isNone ? { coding: [{ system: IPS, ...NONE[kind] }] } : { text: name.trim() };
+  return kind === 'drug'
+    ? { medicationCodeableConcept: concept, medicationReference: undefined }
+    : { code: concept };
+}
+
+function stated({ kind, isOver }: KeyEntry): JsonObject {
+  if (kind === 'drug') return { status: isOver ? 'completed' : 'active' };
+  const system = kind === 'allergy' ? 'allergyintolerance-clinical' : 'condition-clinical';
+  const ended = { abatementDateTime: undefined, abatementPeriod: undefined, abatementString: undefined };
+  return { clinicalStatus: coded(system, isOver ? 'resolved' : 'active'), ...(isOver ? {} : ended) };
+}
+
+/** The other ways to say when it began go: a resource has one of them. */
+function begun({ kind, since }: KeyEntry): JsonObject {
+  if (kind === 'drug')
+    return { effectiveDateTime: undefined, effectivePeriod: filled(since, (start) => ({ start })) };
+  const others = {
+    onsetAge: undefined,
+    onsetPeriod: undefined,
+    onsetRange: undefined,
+    onsetString: undefined,
+  };
+  return { ...others, onsetDateTime: filled(since, (start) => start) };
+}
+
+/** The form has the first of several: the others stay. */
+function detailed({ kind, detail, severity }: KeyEntry, before: Resource | undefined): JsonObject {
+  if (kind === 'condition') return {};
+  const member = kind === 'drug' ? 'dosage' : 'reaction';
+  const others = objectsOf(before?.[member]).slice(1);
+  const first = filled(detail, (text) =>
+    kind === 'drug' ? { text } : { manifestation: [{ text }], ...(severity === '' ? {} : { severity }) },
+  );
+  const all = first === undefined ? others : [first, ...others];
+  return { [member]: all.length === 0 ? undefined : all };
+}
+
+/** A stored resource as a form can correct it; undefined for what has no form. */
+export function keyEntryOf(resource: Resource): KeyEntry | undefined {
+  const kind = KEY_ENTRY_KINDS.find((one) => TYPES[one] === resource.resourceType);
+  if (kind === undefined) return undefined;
+  const concept = resource['code'] ?? resource['medicationCodeableConcept'];
+  const [reaction] = objectsOf(resource['reaction']);
+  const [dosage] = objectsOf(resource['dosage']);
+  const manifestations = objectsOf(reaction?.['manifestation']).map(nameIn);
+  const states = [...codingsOf(resource['clinicalStatus']).map(({ code }) => code), resource['status']];
+  const period = objectsOf(resource['effectivePeriod'])[0]?.['start'];
+  return {
+    kind,
+    name: nameIn(concept),
+    detail: kind === 'drug' ? (textOf(dosage?.['text']) ?? '') : manifestations.join(', '),
+    severity: SEVERITIES.find((one) => one === reaction?.['severity']) ?? '',
+    since: (textOf(resource['onsetDateTime'] ?? period ?? resource['effectiveDateTime']) ?? '').slice(0, 10),
+    isOver: states.some((state) => ['resolved', 'inactive', 'completed', 'stopped'].includes(String(state))),
+    note: objectsOf(resource['note'])
+      .flatMap(({ text }) => textOf(text) ?? [])
+      .join('\n'),
+    isNone: codingsOf(concept).some(({ code }) => code === NONE[kind].code),
+  };
+}
+
+const nameIn = (concept: unknown): string => {
+  const [coding] = objectsOf(objectsOf(concept)[0]?.['coding']);
+  return (
+    textOf(objectsOf(concept)[0]?.['text']) ?? textOf(coding?.['display']) ?? textOf(coding?.['code']) ?? ''
+  );
+};

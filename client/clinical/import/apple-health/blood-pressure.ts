@@ -1,0 +1,116 @@
+import { measureBloodPressure } from '../../vitals/measure.ts';
+import { foundReading } from '../observation-item.ts';
+import type { Found } from '../import-item.ts';
+import { digestOf, SeenTable } from '../digest-set.ts';
+
+/** One value of a pressure, as a Record of the export has it. */
+export interface HalfPressure {
+  readonly isUpper: boolean;
+  readonly source: string;
+  readonly unit: string;
+  readonly start: string;
+  readonly end: string;
+  readonly value: number;
+  readonly line: number;
+}
+
+/** Single values that wait for the correlation that names them: those come at the end of an export. */
+const WAITING_MAX = 500_000;
+/** Apps that write the two values one after the other need no longer. */
+const APART_MS_MAX = 5_000;
+
+const keyOf = ({ isUpper, source, start, end, value }: HalfPressure): string =>
+  `${isUpper ? 'upper' : 'lower'}|${source}|${start}|${end}|${value}`;
+
+/**
+ * Joins the two values of each blood pressure. Which belong together says the export's Correlation; values that none
+ * names are joined when they stand alone within a few seconds, and are reported otherwise.
+ */
+export class PressurePairs {
+  readonly #subject: string;
+  readonly #waiting = new Map<string, HalfPressure>();
+  readonly #joined = new SeenTable();
+  #open: HalfPressure[] | undefined;
+
+  constructor(subject: string) {
+    this.#subject = subject;
+  }
+
+  openCorrelation(): void {
+    this.#open = [];
+  }
+
+  *closeCorrelation(): Generator<Found> {
+    const [upper, lower] = [true, false].map((isUpper) =>
+      this.#open?.find((half) => half.isUpper === isUpper),
+    );
+    this.#open = undefined;
+    if (!upper || !lower) return;
+    for (const half of [upper, lower]) {
+      // Every value of a correlation stands in the file a second time, before it or behind it.
+      if (!this.#waiting.delete(keyOf(half))) this.#joined.add(...digestOf(keyOf(half)));
+    }
+    yield this.#pressure(upper, lower);
+  }
+
+  *add(half: HalfPressure): Generator<Found> {
+    if (this.#open) this.#open.push(half);
+    else if (this.#joined.has(...digestOf(keyOf(half)))) return;
+    else if (this.#waiting.size >= WAITING_MAX) yield { kind: 'reject', line: half.line, code: 'too-large' };
+    else this.#waiting.set(keyOf(half), half);
+  }
+
+  /** Values that no correlation named. */
+  *finish(): Generator<Found> {
+    const left = [...this.#waiting.values()].map((half) => ({ half, timeMs: Date.parse(half.start) }));
+    this.#waiting.clear();
+    left.sort(
+      (a, b) => compare(a.half.source, b.half.source) || a.timeMs - b.timeMs || a.half.line - b.half.line,
+    );
+    const isNear = (i: number, j: number): boolean => {
+      const [a, b] = [left[i], left[j]];
+      return (
+        a !== undefined &&
+        b !== undefined &&
+        a.half.source === b.half.source &&
+        b.timeMs - a.timeMs <= APART_MS_MAX
+      );
+    };
+    for (let i = 0; i < left.length;) {
+      let end = i + 1;
+      while (isNear(end - 1, end)) end += 1;
+      const halves = left.slice(i, end).map(({ half }) => half);
+      const [upper, lower] = [true, false].map((isUpper) => halves.find((half) => half.isUpper === isUpper));
+      if (halves.length === 2 && upper && lower) yield this.#pressure(upper, lower);
+      else
+        for (const { line } of halves)
+          yield {
+            kind: 'reject',
+            line,
+            code: upper && lower ? 'ambiguous' : 'half-pressure',
+            about: { column: 'BloodPressure' },
+          };
+      i = end;
+    }
+  }
+
+  #pressure(upper: HalfPressure, lower: HalfPressure): Found {
+    const { source, start, end } = upper;
+    const key = `pressure|${source}|${start}|${end}|${upper.value}|${lower.value}`;
+    const line = Math.max(upper.line, lower.line);
+    return foundReading(
+      line,
+      key,
+      (id) =>
+        measureBloodPressure(upper, lower, {
+          id,
+          subject: this.#subject,
+          effective: start,
+          performer: this.#subject,
+        }),
+      { column: 'BloodPressure', unit: upper.unit },
+    );
+  }
+}
+
+const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

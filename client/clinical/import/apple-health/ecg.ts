@@ -1,0 +1,61 @@
+import { encodeResource } from '../../fhir/encode-resource.ts';
+import { recordEcg } from '../../vitals/measure.ts';
+import { textOf } from '../streams/text-decoding.ts';
+import type { ByteSource, Found } from '../import-item.ts';
+import { digestOf } from '../digest-set.ts';
+import type { Reading } from '../deduplicate.ts';
+import { fhirTime, writtenTime } from '../table/parse-time.ts';
+import { numberIn } from '../table/parse-value.ts';
+
+/** Half a minute at 512 a second takes 150 KB; ten times as much is no electrocardiogram of a watch. */
+const LENGTH_MAX = 2 * 1024 * 1024;
+/** Lines above the samples; the words before their comma are in the language of the phone, the order is not. */
+const HEADER_LINES_MAX = 16;
+const RATE = /,"?\s*(\d+(?:[.,]\d+)?)\s*h(?:ert)?z/i;
+
+/** `Sample Rate,512 hertz` among the first lines, which no table has. */
+export const isEcg = (head: string): boolean => RATE.test(head.split('\n', HEADER_LINES_MAX).join('\n'));
+
+/** An electrocardiogram as a watch writes it: who, when and how fast, then a sample a line in microvolts. */
+export async function* foundInEcg(
+  source: ByteSource,
+  subject: string,
+  reading: Reading,
+): AsyncGenerator<Found> {
+  let text = '';
+  for await (const piece of textOf(source, reading)) {
+    text += piece;
+    if (text.length > LENGTH_MAX) return yield { kind: 'reject', line: 1, code: 'too-large' };
+  }
+  const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
+  const values = lines
+    .slice(0, HEADER_LINES_MAX)
+    .map((line) => line.slice(line.indexOf(',') + 1).replaceAll('"', ''));
+  const times = values.flatMap((value) => {
+    const written = writtenTime(value);
+    const said = written?.clock === undefined ? undefined : fhirTime(written, {}, Date.now());
+    return said !== undefined && 'iso' in said ? said.iso : [];
+  });
+  const [effective] = times;
+  const hertz = numberIn(RATE.exec(lines.slice(0, HEADER_LINES_MAX).join('\n'))?.[1] ?? '', false) ?? 0;
+  if (effective === undefined) return yield { kind: 'reject', line: 1, code: 'bad-time' };
+  // In a list of samples with their number, the sample is the last.
+  const microvolts = lines.flatMap((line) => {
+    const sample = /^(?:\d+[;\t,]\s*)?(-?\d+(?:[.,]\d+)?)$/.exec(line)?.[1];
+    return sample === undefined ? [] : Number(sample.replace(',', '.'));
+  });
+  if (microvolts.length === 0 || hertz <= 0) return yield { kind: 'reject', line: 1, code: 'bad-value' };
+  const key = `ecg|${effective}|${microvolts.length}`;
+  const id = `r-${digestOf(key)
+    .map((word) => word.toString(16).padStart(8, '0'))
+    .join('')}`;
+  const result =
+    values[values.indexOf(values.find((value) => writtenTime(value)?.clock !== undefined) ?? '') + 1];
+  const ecg = recordEcg(
+    { hertz, leads: [{ lead: 'I', microvolts }] },
+    { id, subject, effective, performer: subject },
+  );
+  const resource =
+    result === undefined || result === '' ? ecg : { ...ecg, interpretation: [{ text: result }] };
+  yield { kind: 'record', line: 1, bytes: encodeResource(resource), resource, key };
+}

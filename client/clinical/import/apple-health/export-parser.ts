@@ -1,0 +1,239 @@
+import { SaxesParser } from 'saxes';
+import type { SaxesTagPlain } from 'saxes';
+import { measure } from '../../vitals/measure.ts';
+import { RecordsError } from '../../records-error.ts';
+import {
+  BODY_MASS_INDEX,
+  GLUCOSE,
+  HEART_RATE,
+  HEIGHT,
+  OXYGEN_SATURATION,
+  RESPIRATION,
+  STEPS,
+  TEMPERATURE,
+  WEIGHT,
+} from '../../vitals/vital-sign-codes.ts';
+import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { PressurePairs } from './blood-pressure.ts';
+import { StepMinutes } from './step-deduplication.ts';
+import { textOf } from '../streams/text-decoding.ts';
+import { foundReading } from '../observation-item.ts';
+import type { ByteSource, Found, ImportItem, ImportOptions } from '../import-item.ts';
+import { ToldOnce } from '../warning-counter.ts';
+import { sortOut } from '../deduplicate.ts';
+import type { Reading } from '../deduplicate.ts';
+import { fhirTime, writtenTime } from '../table/parse-time.ts';
+import { withoutForbidden, withoutForbiddenReferences } from '../streams/xml-characters.ts';
+
+/** More text than any element of an export has between two tags: beyond it the file is no export. */
+const ELEMENT_LENGTH_MAX = 4 * 1024 * 1024;
+/** What is parsed at a time: few enough records that they die young, before a collection keeps them. */
+const SLICE_LENGTH = 16 * 1024;
+
+const QUANTITY = 'HKQuantityTypeIdentifier';
+const SYSTOLIC = `${QUANTITY}BloodPressureSystolic`;
+const DIASTOLIC = `${QUANTITY}BloodPressureDiastolic`;
+const SIGNS: Readonly<Record<string, VitalSign>> = {
+  [`${QUANTITY}HeartRate`]: HEART_RATE,
+  [`${QUANTITY}RespiratoryRate`]: RESPIRATION,
+  [`${QUANTITY}OxygenSaturation`]: OXYGEN_SATURATION,
+  [`${QUANTITY}BodyTemperature`]: TEMPERATURE,
+  [`${QUANTITY}BodyMass`]: WEIGHT,
+  [`${QUANTITY}Height`]: HEIGHT,
+  [`${QUANTITY}BodyMassIndex`]: BODY_MASS_INDEX,
+  [`${QUANTITY}BloodGlucose`]: GLUCOSE,
+  [`${QUANTITY}StepCount`]: STEPS,
+};
+
+const TIME = /^(\d{4}-\d{2}-\d{2}) (\d{2}:\d{2}:\d{2}) ([+-]\d{2})(\d{2})$/;
+/** `2026-11-22 08:00:00 +0100` with a T and a colon; undefined when it is no time. */
+function timeOf(text = ''): string | undefined {
+  const match = TIME.exec(text);
+  const iso = match && `${match[1]}T${match[2]}${match[3]}:${match[4]}`;
+  if (iso && !Number.isNaN(Date.parse(iso))) return iso;
+  // Phones with a clock of twelve hours have written it their way.
+  const written = writtenTime(text);
+  const said = written && fhirTime(written, {}, Date.now());
+  return said && 'iso' in said && said.iso.includes('T') ? said.iso : undefined;
+}
+
+interface RecordTag {
+  readonly type: string;
+  readonly source: string;
+  readonly unit: string;
+  readonly start: string;
+  readonly end: string;
+  readonly value: number;
+}
+
+/** Elements beside Record that hold what the phone knows and we do not read. */
+const OTHER_ELEMENTS = new Set(['Workout', 'ActivitySummary', 'Audiogram', 'VisionPrescription']);
+
+/** Reads tags into findings; what was found waits in `found` until it is taken. */
+class ExportReader {
+  found: Found[] = [];
+  isRooted = false;
+  readonly #subject: string;
+  readonly #pressures: PressurePairs;
+  readonly #steps = new StepMinutes();
+  readonly #once = new ToldOnce();
+  #inCorrelation = 0;
+
+  constructor(subject: string) {
+    this.#subject = subject;
+    this.#pressures = new PressurePairs(subject);
+  }
+
+  open({ name, attributes }: SaxesTagPlain, line: number): void {
+    if (!this.isRooted && name !== 'HealthData') throw new RecordsError('format-unknown', { line });
+    this.isRooted = true;
+    if (name === 'Correlation') {
+      this.#inCorrelation += 1;
+      this.#pressures.openCorrelation();
+    } else if (name === 'Record') this.#record(attributes, line);
+    else if (OTHER_ELEMENTS.has(name)) this.#once.add('measure-unknown', line, { column: name });
+  }
+
+  close(name: string): void {
+    if (name !== 'Correlation') return;
+    this.#inCorrelation -= 1;
+    this.found.push(...this.#pressures.closeCorrelation());
+  }
+
+  /** What nothing came for, and what is told once. */
+  *finish(): Generator<Found> {
+    yield* this.#pressures.finish();
+    yield* this.#once.take();
+  }
+
+  #record(attributes: Readonly<Record<string, string>>, line: number): void {
+    const type = attributes['type'] ?? '';
+    const sign = Object.hasOwn(SIGNS, type) ? SIGNS[type] : undefined;
+    const isPressure = type === SYSTOLIC || type === DIASTOLIC;
+    // What stands in a correlation stands at the top level as well (the export's own DTD says so).
+    if (this.#inCorrelation > 0 && !isPressure) return;
+    const column = type.replace(/^HK\w+?TypeIdentifier/, '');
+    if (!sign && !isPressure) return this.#once.add('measure-unknown', line, { column });
+    const start = timeOf(attributes['startDate']);
+    const end = timeOf(attributes['endDate']);
+    const text = attributes['value'] ?? '';
+    const value = /^-?\d{1,12}(?:\.\d{1,20})?(?:e-?\d{1,2})?$/i.test(text) ? Number(text) : Number.NaN;
+    const isTime = start !== undefined && end !== undefined && Date.parse(end) >= Date.parse(start);
+    if (!isTime || Number.isNaN(value)) {
+      if (this.#inCorrelation === 0)
+        this.found.push({ kind: 'reject', line, code: isTime ? 'bad-value' : 'bad-time', about: { column } });
+      return;
+    }
+    const source = attributes['sourceName'] ?? '';
+    if (sign === STEPS && !this.#steps.isCountedBy(source, Date.parse(start), Date.parse(end)))
+      return this.#once.add('not-a-reading', line, { column });
+    const tag = {
+      type,
+      source,
+      unit: attributes['unit'] ?? '',
+      start,
+      end,
+      value,
+    };
+    if (sign) this.found.push(this.#reading(sign, tag, line, column));
+    else this.found.push(...this.#pressures.add({ ...tag, isUpper: type === SYSTOLIC, line }));
+  }
+
+  #reading(sign: VitalSign, tag: RecordTag, line: number, column: string): Found {
+    const { type, source, unit, start, end, value } = tag;
+    const key = `${type}|${source}|${unit}|${start}|${end}|${value}`;
+    return foundReading(
+      line,
+      key,
+      (id) => {
+        const context = { id, subject: this.#subject, effective: start, performer: this.#subject };
+        if (sign === STEPS) {
+          const { effectiveDateTime: _, ...steps } = measure(sign, { value, unit }, context);
+          return { ...steps, effectivePeriod: { start, end } };
+        }
+        // Saturation is a share of one under the unit %, and the body mass index has no unit but "count".
+        if (sign === OXYGEN_SATURATION && value <= 1) return measure(sign, { value, unit: '1' }, context);
+        if (sign === BODY_MASS_INDEX && unit === 'count') return measure(sign, { value }, context);
+        return measure(sign, { value, unit }, context);
+      },
+      { column, unit },
+    );
+  }
+}
+
+/** A reference that the end of a slice may have cut. */
+const CUT_REFERENCE = /&[^;\s]{0,10}$/;
+
+/** Old exports have names of metadata as attributes, spaces and all; the record's own attributes stand beside them. */
+const STRANGE_ATTRIBUTE = /attribute|whitespace between/;
+
+/** @throws RecordsError behind what came before the break */
+export async function* foundInExport(
+  source: ByteSource,
+  subject: string,
+  reading: Reading,
+): AsyncGenerator<Found> {
+  const parser = new SaxesParser();
+  const reader = new ExportReader(subject);
+  let sinceTag = 0;
+  parser.on('opentag', (tag) => {
+    sinceTag = 0;
+    reader.open(tag, parser.line);
+  });
+  parser.on('closetag', ({ name }) => reader.close(name));
+  parser.on('error', (error) => {
+    if (!STRANGE_ATTRIBUTE.test(error.message) || error.message.includes('duplicate')) throw error;
+  });
+  let failure: RecordsError | undefined;
+  const parse = (work: () => void): void => {
+    try {
+      work();
+    } catch (error) {
+      // The parser's messages quote the text, which is a patient's data.
+      const code = reader.isRooted ? 'breaks-off' : 'format-unknown';
+      failure = error instanceof RecordsError ? error : new RecordsError(code, { line: parser.line });
+    }
+  };
+  let rest = '';
+  for await (const text of textOf(source, reading)) {
+    const clean = withoutForbidden(text);
+    for (let at = 0; at < clean.length && !failure; at += SLICE_LENGTH) {
+      const slice = rest + clean.slice(at, at + SLICE_LENGTH);
+      rest = CUT_REFERENCE.exec(slice)?.[0] ?? '';
+      const whole = slice.slice(0, slice.length - rest.length);
+      sinceTag += whole.length;
+      parse(() => parser.write(withoutForbiddenReferences(whole)));
+      if (sinceTag > ELEMENT_LENGTH_MAX)
+        failure = new RecordsError('too-large', { bytesMax: ELEMENT_LENGTH_MAX });
+      yield* reader.found;
+      reader.found = [];
+    }
+    if (failure) break;
+  }
+  if (!failure)
+    parse(() => {
+      parser.write(rest);
+      parser.close();
+    });
+  yield* reader.found;
+  yield* reader.finish();
+  // Last, so that nothing is lost that stands before the break.
+  if (failure) throw failure;
+}
+
+/**
+ * Apple Health's `export.xml` as Observations: heart and respiratory rate, saturation, temperature, weight, height,
+ * body mass index, glucose, steps and blood pressure, each in the unit of our table. Other measures are reported as
+ * `measure-unknown`, once each. Memory does not grow with the file but for 14 bytes a reading, which find duplicates,
+ * and for pressures until the correlation that joins them.
+ *
+ * @param subject FHIR reference of the patient whose phone it is
+ * @throws RecordsError `format-unknown` for other XML, `breaks-off` where the file ends to be XML; what came before it stands.
+ */
+export function importAppleHealth(
+  source: ByteSource,
+  options: ImportOptions & { readonly subject: string },
+): AsyncGenerator<ImportItem> {
+  const reading: Reading = { bytesRead: 0 };
+  return sortOut('apple-health', foundInExport(source, options.subject, reading), reading, options);
+}

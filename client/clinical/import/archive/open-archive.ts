@@ -1,0 +1,86 @@
+import { RecordsError } from '../../records-error.ts';
+import { ByteReader, slicesOf } from '../streams/byte-reader.ts';
+import { kindOf } from '../detect-format.ts';
+import { foundIn } from '../parse-file.ts';
+import type { OpenOptions } from '../parse-file.ts';
+import type { ByteSource, Found } from '../import-item.ts';
+import { ToldOnce } from '../warning-counter.ts';
+import { peek } from '../streams/peek.ts';
+import type { Reading } from '../deduplicate.ts';
+import { StepDays } from '../table/step-deduplication.ts';
+import { unzip, verifyZip } from './zip.ts';
+import type { ZipEntry } from './zip.ts';
+
+/** What systems put beside people's files. */
+const SYSTEM_FILES = /(?:^|\/)(?:\._|__MACOSX\/|\.DS_Store$|desktop\.ini$)/i;
+/** Pictures, routes on a map, and the export's own copy of itself in another form. */
+const UNREAD = /\.(?:gpx|fit|tcx|jpe?g|png|heic|pdf|html?|css|js|db|txt|md)$|export_cda\.xml$/i;
+
+const isSkipped = ({ name }: ZipEntry): boolean => name.endsWith('/') || SYSTEM_FILES.test(name);
+const isRead = (entry: ZipEntry): boolean =>
+  entry.isSupported && !isSkipped(entry) && !UNREAD.test(entry.name);
+
+/**
+ * Verifies an archive, such as the one that a phone makes of its health data, and returns everything that is read here
+ * in its files. Each finding says in which file it is.
+ * @throws RecordsError `file-damaged`; while the findings are read, `breaks-off` after those of all other files
+ */
+export async function openArchive(
+  open: () => ByteSource,
+  options: OpenOptions,
+  reading: Reading,
+): Promise<AsyncGenerator<Found>> {
+  const entries = await verifyZip(open, isRead);
+  return foundInEntries(
+    open,
+    entries.filter((entry) => !isSkipped(entry)),
+    options,
+    reading,
+  );
+}
+
+async function* counted(source: ByteSource, reading: Reading): AsyncGenerator<Uint8Array> {
+  for await (const slice of slicesOf(source)) {
+    reading.bytesRead += slice.length;
+    yield slice;
+  }
+}
+
+async function* foundInEntries(
+  open: () => ByteSource,
+  entries: readonly ZipEntry[],
+  options: OpenOptions,
+  reading: Reading,
+): AsyncGenerator<Found> {
+  const once = new ToldOnce();
+  const together = { stepDays: new StepDays(), ...options };
+  const reader = new ByteReader(counted(open(), reading));
+  let failure: RecordsError | undefined;
+  try {
+    for (const entry of entries) {
+      const { name } = entry;
+      if (!isRead(entry)) {
+        once.add('file-unknown', 1, { column: name.replace(/^(?:[^/]*\/)?([^/]+)\/.*$/, '$1') });
+        continue;
+      }
+      try {
+        const file = await peek(unzip(reader, entry));
+        const kind = kindOf(file.head, file.isWhole, name);
+        if (kind === 'zip' || kind === 'gzip') once.add('file-unknown', 1, { column: name });
+        else
+          for await (const found of foundIn(kind, file, { ...together, name }, { bytesRead: 0 }))
+            yield { ...found, part: name };
+      } catch (error) {
+        if (!(error instanceof RecordsError)) throw error;
+        // The other files may be whole. They are stored, which `file-damaged` would deny.
+        if (error.code === 'breaks-off') failure ??= error;
+        else if (error.code === 'file-damaged') failure ??= new RecordsError('breaks-off');
+        else once.add('file-unknown', 1, { column: name });
+      }
+    }
+  } finally {
+    await reader.close();
+  }
+  yield* once.take();
+  if (failure) throw failure;
+}

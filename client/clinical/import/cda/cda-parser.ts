@@ -1,0 +1,108 @@
+import { RESOURCE_BYTES_MAX } from '../../parse-bundle.ts';
+import { toBase64 } from '../../fhir/attachment.ts';
+import { encodeResource } from '../../fhir/encode-resource.ts';
+import type { Authored } from '../../fhir/encode-resource.ts';
+import { RecordsError } from '../../records-error.ts';
+import { cdaNarrativeOf, dayOf } from './narrative.ts';
+import { textOf } from '../streams/text-decoding.ts';
+import type { ByteSource, Found } from '../import-item.ts';
+import { digestOf } from '../digest-set.ts';
+import type { Reading } from '../deduplicate.ts';
+
+/** Half of what a record may be: base64 adds a third. */
+const DOCUMENT_BYTES_MAX = Math.floor(RESOURCE_BYTES_MAX / 2);
+
+const base64Of = (text: string): { data: string; size: number } => {
+  const bytes = new TextEncoder().encode(text);
+  if (bytes.length > DOCUMENT_BYTES_MAX)
+    throw new RecordsError('too-large', { bytesMax: DOCUMENT_BYTES_MAX });
+  return { data: toBase64(bytes), size: bytes.length };
+};
+
+/**
+ * When a document was made, as precise as it says: an instant where it names a zone, else the day, month or year, which
+ * FHIR takes as a period alone.
+ */
+function madeAt(value: string): Pick<Authored<'DocumentReference'>, 'date' | 'context'> {
+  const day = dayOf(value.replace(/[+-]\d{4}$/, ''));
+  if (day === undefined) return {};
+  const [, hour, minute, second = '00', zone, rest] =
+    /^\d{8}([01]\d|2[0-3])([0-5]\d)([0-5]\d)?(?:\.\d+)?([+-]\d\d)(\d\d)$/.exec(value) ?? [];
+  return hour === undefined
+    ? { context: { period: { start: day } } }
+    : { date: `${day}T${hour}:${minute}:${second}${zone}:${rest}` };
+}
+
+/**
+ * Whose a document is, by its own word, inside the record: a mother keeps the letters of her child, and they must not
+ * read as hers. One that names nobody, or several, is of whoever imports it.
+ */
+function personIn(
+  people: readonly string[],
+  subject: string,
+): Pick<Authored<'DocumentReference'>, 'contained' | 'subject'> {
+  const [, text = '', birthDate] = /^(.*?)(?:, (\d{4}[-\d]*))?$/.exec(people[0] ?? '') ?? [];
+  if (people.length !== 1 || text === '') return { subject: { reference: subject } };
+  const born = birthDate === undefined ? {} : { birthDate };
+  return {
+    contained: [{ resourceType: 'Patient', id: 'patient', name: [{ text }], ...born }],
+    subject: { reference: '#patient', display: text },
+  };
+}
+
+/**
+ * A clinical document (HL7 CDA, C-CDA) as a document that people can read, with the original beside it. Its entries do not
+ * become records of their own: what it says of allergies or drugs stands in its text.
+ */
+export async function* foundInCda(
+  source: ByteSource,
+  subject: string,
+  reading: Reading,
+): AsyncGenerator<Found> {
+  let document = '';
+  for await (const piece of textOf(source, reading)) {
+    document += piece;
+    if (document.length > DOCUMENT_BYTES_MAX)
+      throw new RecordsError('too-large', { bytesMax: DOCUMENT_BYTES_MAX });
+  }
+  const narrative = cdaNarrativeOf(document);
+  const id = digestOf(document)
+    .map((word) => word.toString(16).padStart(8, '0'))
+    .join('');
+  const title = narrative.title.slice(0, 120) || 'Clinical document';
+  const readable = [title, narrative.people.join('\n'), '', narrative.text].join('\n').trim();
+  // It is kept in UTF-8, whatever it came in.
+  const original = base64Of(
+    document.replace(/^(\s*<\?xml[^>]*\bencoding\s*=\s*["'])(?!utf-8["'])[^"']+/i, '$1UTF-8'),
+  );
+  const binary: Authored<'Binary'> = {
+    resourceType: 'Binary',
+    id: `b-${id}-xml`,
+    contentType: 'application/xml',
+    data: original.data,
+  };
+  // The text stands in the record itself: a Binary has no month, and would be looked for in that of the document.
+  const reference: Authored<'DocumentReference'> = {
+    resourceType: 'DocumentReference',
+    id: `d-${id}`,
+    status: 'current',
+    type: { text: title },
+    ...personIn(narrative.people, subject),
+    ...madeAt(narrative.made),
+    content: [
+      { attachment: { contentType: 'text/plain', ...base64Of(readable), title } },
+      ...(narrative.file ? [{ attachment: { ...narrative.file, title } }] : []),
+      {
+        attachment: {
+          contentType: binary.contentType,
+          url: `Binary/${binary.id}`,
+          size: original.size,
+          title,
+        },
+      },
+    ],
+  };
+  for (const resource of [reference, binary])
+    yield { kind: 'record', line: 1, bytes: encodeResource(resource), resource };
+  yield { kind: 'reject', line: 1, code: 'document-alone' };
+}

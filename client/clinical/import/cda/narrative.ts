@@ -1,0 +1,161 @@
+import { SaxesParser } from 'saxes';
+import { RecordsError } from '../../records-error.ts';
+import { NarrativeLines } from './narrative-lines.ts';
+import { withoutForbidden, withoutForbiddenReferences } from '../streams/xml-characters.ts';
+
+/** What people read of a CDA document. */
+export interface CdaNarrative {
+  readonly title: string;
+  /** When it was made, as the document writes it: `20260313081000+0100`. */
+  readonly made: string;
+  /** Whose it is: names with the date of birth. */
+  readonly people: readonly string[];
+  readonly text: string;
+  /** Of a document that is a file in an envelope: a PDF, a picture. Base64. */
+  readonly file?: { readonly contentType: string; readonly data: string };
+}
+
+/** Real documents have some 40. */
+const DEPTH_MAX = 256;
+const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
+const BODY = 'ClinicalDocument/component/nonXMLBody/text';
+const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
+
+/** A section, while it is read. */
+interface Section {
+  entries: number;
+  hasText: boolean;
+}
+
+class NarrativeReader {
+  readonly #path: string[] = [];
+  readonly #sections: Section[] = [];
+  readonly #lines = new NarrativeLines();
+  readonly #people: string[] = [];
+  #title = '';
+  #made = '';
+  #person = '';
+  #file = { contentType: '', data: '' };
+  /** The text of a section, or an entry, that is open: its depth. */
+  #block: { readonly is: 'text' | 'entry'; readonly depth: number } | undefined;
+
+  open(name: string, said: (attribute: string) => string): void {
+    const parent = this.#path.at(-1);
+    if (this.#path.push(name) > DEPTH_MAX) throw new RecordsError('too-large', { depthMax: DEPTH_MAX });
+    const section = this.#sections.at(-1);
+    if (this.#block?.is === 'text') this.#lines.open(name, said);
+    else if (this.#block !== undefined) return;
+    else if (name === 'section') {
+      this.#finish(section);
+      this.#sections.push({ entries: 0, hasText: false });
+    } else if (parent === 'section' && name === 'title') this.#lines.line('\n');
+    else if (parent === 'section' && name === 'text') {
+      this.#lines.line('');
+      this.#block = { is: 'text', depth: this.#path.length };
+    } else if (section !== undefined && name === 'entry') {
+      section.entries += 1;
+      this.#block = { is: 'entry', depth: this.#path.length };
+    } else this.#openHeader(said);
+  }
+
+  #openHeader(said: (attribute: string) => string): void {
+    switch (this.#path.join('/')) {
+      case 'ClinicalDocument/effectiveTime':
+        this.#made = said('value');
+        return;
+      case `${PERSON}/birthTime`:
+        this.#person += `, ${dayOf(said('value')) ?? ''}`;
+        return;
+      case BODY:
+        if (said('compression') !== '') this.#lines.line('(The document is packed inside the original.)');
+        else if (said('representation') === 'B64')
+          this.#file.contentType = said('mediaType') || 'application/octet-stream';
+        return;
+      case `${BODY}/reference`:
+        this.#lines.line(`(The document is another file: ${said('value')})`);
+        return;
+    }
+  }
+
+  text(text: string): void {
+    const section = this.#sections.at(-1);
+    const name = this.#path.at(-1);
+    if (this.#block?.is === 'text') {
+      this.#lines.text(text);
+      if (section && text.trim() !== '') section.hasText = true;
+    } else if (this.#block !== undefined) return;
+    else if (name === 'title') {
+      if (this.#path.length === 2) this.#title += text.replaceAll(/\s+/g, ' ');
+      else this.#lines.text(text);
+    } else if (text.trim() !== '') this.#headerText(text);
+  }
+
+  #headerText(text: string): void {
+    const place = this.#path.join('/');
+    if (place.startsWith(`${PERSON}/name`)) this.#person += ` ${text.trim()}`;
+    else if (place === BODY && this.#file.contentType !== '') this.#file.data += text.replaceAll(/\s+/g, '');
+    else if (place === BODY) for (const line of text.split('\n')) this.#lines.line(line);
+  }
+
+  close(name: string): void {
+    if (this.#block?.depth === this.#path.length) this.#block = undefined;
+    else if (this.#block?.is === 'text') this.#lines.close(name);
+    else if (this.#block === undefined && name === 'section') this.#finish(this.#sections.pop());
+    else if (this.#path.join('/') === PERSON) {
+      this.#people.push(this.#person.replace(/^[\s,]+|[\s,]+$/g, ''));
+      this.#person = '';
+    }
+    this.#path.pop();
+  }
+
+  /** "Medicines" with nothing below would be read as none. */
+  #finish(section: Section | undefined): void {
+    if (section === undefined || section.hasText || section.entries === 0) return;
+    section.hasText = true;
+    this.#lines.line(`(This part has no text, but entries: ${section.entries}. They are in the original.)`);
+  }
+
+  result(): CdaNarrative {
+    const isWhole = BASE64.test(this.#file.data) && this.#file.data.length % 4 === 0;
+    if (!isWhole && this.#file.contentType !== '') this.#lines.line('(The document inside is damaged.)');
+    const file = isWhole ? { file: this.#file } : {};
+    const [title, made, people] = [this.#title.trim(), this.#made, this.#people.filter(Boolean)];
+    return { title, made, people, text: this.#lines.toString(), ...file };
+  }
+}
+
+/** The date in a time of HL7, as precise as it is written: `2026`, `2026-03`, `2026-03-13`. */
+export function dayOf(value: string): string | undefined {
+  const [, year, month, day] =
+    /^(\d{4})(?:(0[1-9]|1[0-2])(?:(0[1-9]|[12]\d|3[01])(?:\d.*)?)?)?$/.exec(value) ?? [];
+  const date = [year, month, day].filter(Boolean).join('-');
+  const isReal = year !== undefined && new Date(date).toISOString().startsWith(date);
+  return isReal ? date : undefined;
+}
+
+/**
+ * The part of a CDA document that people read. Entries repeat for machines what the text of their section says; their
+ * own texts stay out of it, since a range behind the wrong result would be read as that result's.
+ * @throws RecordsError `breaks-off`, `too-large`
+ */
+export function cdaNarrativeOf(document: string): CdaNarrative {
+  const parser = new SaxesParser();
+  const reader = new NarrativeReader();
+  const localOf = (name: string): string => name.slice(name.indexOf(':') + 1);
+  parser.on('error', (error) => {
+    throw error;
+  });
+  parser.on('opentag', ({ name, attributes }) =>
+    reader.open(localOf(name), (attribute) => attributes[attribute] ?? ''),
+  );
+  parser.on('text', (text) => reader.text(text));
+  parser.on('cdata', (text) => reader.text(text));
+  parser.on('closetag', ({ name }) => reader.close(localOf(name)));
+  try {
+    parser.write(withoutForbiddenReferences(withoutForbidden(document))).close();
+  } catch (error) {
+    if (error instanceof RecordsError) throw error;
+    throw new RecordsError('breaks-off', { line: parser.line });
+  }
+  return reader.result();
+}

@@ -1,0 +1,80 @@
+import { at, isObject, objectsOf, textOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import type { RejectCode } from '../import-item.ts';
+
+/** `DELETE`, or the answer to one: http://hl7.org/fhir/R4/http.html#delete. */
+const isDeletion = (entry: JsonObject): boolean =>
+  textOf(at(entry, 'request', 'method')) === 'DELETE' ||
+  /^(?:204|410)\b/.test(textOf(at(entry, 'response', 'status')) ?? '');
+
+/** The record of which an entry of a history is a version: its own id, or the place where it was. */
+export function identityOf(entry: JsonObject): string | undefined {
+  const [type, id] = [textOf(at(entry, 'resource', 'resourceType')), textOf(at(entry, 'resource', 'id'))];
+  if (type !== undefined && id !== undefined) return `${type}/${id}`;
+  const url = textOf(entry['fullUrl']) ?? textOf(at(entry, 'request', 'url')) ?? '';
+  return /[A-Z][A-Za-z]+\/[A-Za-z0-9.-]{1,64}(?=$|\/_history)/.exec(url)?.[0];
+}
+
+const updatedOf = (entry: JsonObject): number =>
+  Date.parse(
+    textOf(at(entry, 'resource', 'meta', 'lastUpdated')) ??
+      textOf(at(entry, 'response', 'lastModified')) ??
+      '',
+  );
+
+/** From the resource, the place of this version, or the answer `W/"2"`. */
+const versionOf = (entry: JsonObject): number =>
+  Number(
+    textOf(at(entry, 'resource', 'meta', 'versionId')) ??
+      /_history\/(\d+)$/.exec(textOf(at(entry, 'request', 'url')) ?? '')?.[1] ??
+      /\d+/.exec(textOf(at(entry, 'response', 'etag')) ?? '')?.[0] ??
+      Number.NaN,
+  );
+
+/** Whether an entry is newer than one before it in the list. Where neither time nor version tells, a deletion counts. */
+function isNewer(entry: JsonObject, before: JsonObject): boolean {
+  for (const age of [versionOf, updatedOf]) {
+    const difference = age(entry) - age(before);
+    if (difference !== 0 && !Number.isNaN(difference)) return difference > 0;
+  }
+  return isDeletion(entry) && Number.isNaN(updatedOf(entry) - updatedOf(before));
+}
+
+/** Of each record the newest entry; those of a history come newest first (http://hl7.org/fhir/R4/http.html#history). */
+function newestOf(entries: readonly JsonObject[]): Map<string, JsonObject> {
+  const newest = new Map<string, JsonObject>();
+  for (const entry of entries) {
+    const identity = identityOf(entry);
+    if (identity === undefined) continue;
+    const before = newest.get(identity);
+    if (before === undefined || isNewer(entry, before)) newest.set(identity, entry);
+  }
+  return newest;
+}
+
+/**
+ * Why an entry of a Bundle is no record of the patient, by the meaning that the type of the Bundle gives it; undefined
+ * for one that is. http://hl7.org/fhir/R4/bundle.html
+ */
+export function standingsOf(bundle: JsonObject): (RejectCode | undefined)[] {
+  const list = Array.isArray(bundle['entry']) ? bundle['entry'] : [];
+  const entries = list.filter(isObject);
+  // A transaction deletes too.
+  const hasVersions =
+    bundle['type'] === 'history' ||
+    entries.some((entry) => textOf(at(entry, 'request', 'method')) === 'DELETE');
+  const newest = hasVersions ? newestOf(entries) : undefined;
+  return list.map((entry: unknown) => {
+    if (!isObject(entry)) return undefined;
+    if (textOf(at(entry, 'search', 'mode')) === 'outcome') return 'server-remark';
+    if (newest === undefined) return undefined;
+    const last = newest.get(identityOf(entry) ?? '');
+    if (last === undefined) return undefined;
+    if (isDeletion(last)) return 'deleted';
+    return last === entry ? undefined : 'older-version';
+  });
+}
+
+/** Whether a server has more of the same list. */
+export const hasNextPage = (bundle: JsonObject): boolean =>
+  objectsOf(bundle['link']).some(({ relation }) => relation === 'next');

@@ -1,0 +1,177 @@
+import { SaxesParser } from 'saxes';
+import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
+import { RecordsError } from '../../records-error.ts';
+import { textOf } from '../streams/text-decoding.ts';
+import { FHIR_ELEMENTS } from './element-table.ts';
+import type { ByteSource } from '../import-item.ts';
+import type { Reading } from '../deduplicate.ts';
+
+interface Shape {
+  readonly isList: boolean;
+  readonly kind: 'text' | 'number' | 'boolean';
+  /** Where the shapes of its parts stand. */
+  readonly type: string;
+}
+const TEXT: Shape = { isList: false, kind: 'text', type: '' };
+const LIST: Shape = { ...TEXT, isList: true };
+
+const SHAPES = new Map<string, Shape>();
+for (const row of FHIR_ELEMENTS.trim().split('\n')) {
+  const [type = '', ...elements] = row.split(' ');
+  for (const element of elements) {
+    const [, name = '', list, kind, part] = /^(\w+)(\*?)([#?]?)(:?.*)$/.exec(element) ?? [];
+    SHAPES.set(`${type}.${name}`, {
+      isList: list === '*',
+      kind: kind === '#' ? 'number' : kind === '?' ? 'boolean' : 'text',
+      type: part === ':' ? `${type}.${name}` : (part ?? '').slice(1),
+    });
+  }
+}
+/** The same in every type. */
+const SHARED: Readonly<Record<string, Shape>> = {
+  coding: LIST,
+  extension: LIST,
+  modifierExtension: LIST,
+  contained: { ...LIST, type: 'Resource' },
+  profile: LIST,
+  security: LIST,
+  tag: LIST,
+  userSelected: { ...TEXT, kind: 'boolean' },
+};
+
+function shapeOf(type: string, name: string): Shape {
+  const shape = SHAPES.get(`${type}.${name}`) ?? (Object.hasOwn(SHARED, name) ? SHARED[name] : undefined);
+  if (shape) return shape;
+  // An extension names the type of its value.
+  const [, valueType = ''] = /^(?:value|defaultValue)([A-Z]\w*)$/.exec(name) ?? [];
+  if (valueType === 'Boolean') return { ...TEXT, kind: 'boolean' };
+  if (/^(?:Integer|Decimal|PositiveInt|UnsignedInt)$/.test(valueType)) return { ...TEXT, kind: 'number' };
+  return /^(?:Age|Count|Distance|Duration|Money)$/.test(valueType)
+    ? { ...TEXT, type: 'Quantity' }
+    : { ...TEXT, type: valueType };
+}
+
+/** One element on its way to JSON. */
+interface Open {
+  readonly name: string;
+  readonly shape: Shape;
+  readonly members: Map<string, string | (string | null)[]>;
+  readonly value: string | undefined;
+}
+
+const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
+const jsonOf = ({ kind }: Shape, value: string): string =>
+  (kind === 'number' && NUMBER.test(value)) || (kind === 'boolean' && /^(?:true|false)$/.test(value))
+    ? value
+    : JSON.stringify(value);
+
+const textOfMembers = (members: Open['members']): string =>
+  `{${[...members]
+    .map(
+      ([name, value]) =>
+        `${JSON.stringify(name)}:${Array.isArray(value) ? `[${value.map((one) => one ?? 'null').join(',')}]` : value}`,
+    )
+    .join(',')}}`;
+
+/** Puts a finished element into its parent, by the rules of http://hl7.org/fhir/R4/json.html#primitive. */
+function close(parent: Open['members'], { name, shape, members, value }: Open): void {
+  const own = value === undefined ? undefined : jsonOf(shape, value);
+  const rest = members.size === 0 ? undefined : textOfMembers(members);
+  if (!shape.isList) {
+    if (own !== undefined) parent.set(name, own);
+    if (rest !== undefined) parent.set(own === undefined ? name : `_${name}`, rest);
+    return;
+  }
+  const list = (key: string): (string | null)[] => {
+    const known = parent.get(key);
+    if (Array.isArray(known)) return known;
+    const fresh: (string | null)[] = [];
+    parent.set(key, fresh);
+    return fresh;
+  };
+  const values = list(name);
+  const place = values.length;
+  values.push(own ?? rest ?? null);
+  if (own === undefined || rest === undefined) return;
+  const extras = list(`_${name}`);
+  while (extras.length < place) extras.push(null);
+  extras.push(rest);
+}
+
+const XHTML = 'http://www.w3.org/1999/xhtml';
+
+/**
+ * FHIR as XML in the JSON that says the same (http://hl7.org/fhir/R4/json.html): numbers keep their digits, readable
+ * text its marks. The text lies in memory whole, at most `BUNDLE_BYTES_MAX`.
+ * @throws RecordsError `breaks-off`, `too-large`
+ */
+export async function fhirXmlToJson(source: ByteSource, reading: Reading): Promise<Uint8Array> {
+  const parser = new SaxesParser({ xmlns: true });
+  const open: Open[] = [];
+  let root = '';
+  let markup = '';
+  let markupDepth = 0;
+  parser.on('error', (error) => {
+    throw error;
+  });
+  parser.on('opentag', (tag) => {
+    const parent = open.at(-1);
+    if (tag.uri === XHTML) {
+      const attributes = Object.values(tag.attributes).map(
+        ({ name, value }) => ` ${name}="${escaped(value)}"`,
+      );
+      markup += `<${tag.name}${attributes.join('')}${tag.isSelfClosing ? '/>' : '>'}`;
+      markupDepth += 1;
+      return;
+    }
+    const value = tag.attributes['value']?.value;
+    // A resource within another stands in an element that has its name.
+    const isResource = /^[A-Z]/.test(tag.local);
+    const shape =
+      isResource || parent === undefined
+        ? { ...TEXT, type: tag.local }
+        : shapeOf(parent.shape.type, tag.local);
+    const members: Open['members'] = new Map();
+    if (isResource) members.set('resourceType', JSON.stringify(tag.local));
+    for (const name of ['id', 'url'])
+      if (!isResource && tag.attributes[name]) members.set(name, JSON.stringify(tag.attributes[name].value));
+    open.push({ name: tag.local, shape, members, value });
+  });
+  parser.on('text', (text) => {
+    if (markupDepth > 0) markup += escaped(text);
+  });
+  parser.on('closetag', (tag) => {
+    if (tag.uri === XHTML) {
+      if (!tag.isSelfClosing) markup += `</${tag.name}>`;
+      markupDepth -= 1;
+      if (markupDepth === 0) open.at(-1)?.members.set('div', JSON.stringify(markup));
+      if (markupDepth === 0) markup = '';
+      return;
+    }
+    const done = open.pop();
+    const parent = open.at(-1);
+    if (!done) return;
+    if (!parent) root = textOfMembers(done.members);
+    else if (/^[A-Z]/.test(done.name)) {
+      // The element around a resource is the resource.
+      parent.members.clear();
+      for (const [name, value] of done.members) parent.members.set(name, value);
+    } else close(parent.members, done);
+  });
+  try {
+    for await (const text of textOf(source, reading)) {
+      if (reading.bytesRead > BUNDLE_BYTES_MAX)
+        throw new RecordsError('too-large', { bytesMax: BUNDLE_BYTES_MAX });
+      parser.write(text);
+    }
+    parser.close();
+  } catch (error) {
+    if (error instanceof RecordsError) throw error;
+    // The parser's messages quote the text, which is a patient's data.
+    throw new RecordsError('breaks-off', { line: parser.line });
+  }
+  return new TextEncoder().encode(root);
+}
+
+const ESCAPES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
+const escaped = (text: string): string => text.replaceAll(/[&<>"]/g, (found) => ESCAPES[found] ?? found);

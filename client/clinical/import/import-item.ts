@@ -1,0 +1,165 @@
+import type { Resource } from '../resource.ts';
+import type { DaysSince } from './table/serial-date.ts';
+import type { DateOrder } from './table/parse-time.ts';
+
+/** Why one item of a file was not taken; the rest of the file goes on. */
+export const REJECT_CODES = [
+  'not-json',
+  'not-a-resource',
+  'ambiguous',
+  'too-large',
+  'bad-time',
+  /** 46094: a day as a spreadsheet counts them, from one of two beginnings. */
+  'date-number',
+  'bad-value',
+  'unit-unknown',
+  'measure-unknown',
+  'implausible',
+  'bad-row',
+  'no-rows',
+  /** One answer of the person mends these for a whole table. */
+  'unit-missing',
+  'zone-missing',
+  'date-order-missing',
+  /** A table about several people. */
+  'person-missing',
+  'column-unknown',
+  /** An average or an extreme, which is no reading. */
+  'column-summary',
+  'not-a-reading',
+  /** A systolic value without its diastolic one, or the reverse. */
+  'half-pressure',
+  /** "Low", "> 400": a bound of the device, no value. */
+  'not-a-number',
+  /** What a FHIR server says beside its records. */
+  'server-remark',
+  /** Of a history: there is a newer version in the file, or it was deleted. */
+  'older-version',
+  'deleted',
+  /** The file is a page of several. */
+  'more-pages',
+  /** Of a clinical document: its entries stay in its text. */
+  'document-alone',
+  /** About a patient whose records were not asked for. */
+  'other-person',
+  /** In an archive. */
+  'file-unknown',
+] as const;
+export type RejectCode = (typeof REJECT_CODES)[number];
+
+/**
+ * Where an import stands, plain JSON for the caller to keep: everything up to and including the item that brought it
+ * was handed over. An import that is given it reads the file again, says nothing of what was handed over, and goes on.
+ */
+export interface Checkpoint {
+  readonly format: ImportFormat;
+  /** Items handed over, of every kind. */
+  readonly items: number;
+  /** Of the items handed over, so that another file is not taken for this one. Hex. */
+  readonly fingerprint: string;
+}
+export const IMPORT_FORMATS = [
+  'bundle',
+  'ndjson',
+  'fhir-xml',
+  'cda',
+  'apple-health',
+  'ecg',
+  'csv',
+  'xlsx',
+  'json',
+  'zip',
+] as const;
+export type ImportFormat = (typeof IMPORT_FORMATS)[number];
+
+/** What an importer yields, in the order of the file. `line` counts from 1. */
+export type ImportItem =
+  | {
+      readonly kind: 'record';
+      readonly line: number;
+      /** What is to be sealed: the original bytes of a FHIR resource, or those of an Observation made here. */
+      readonly bytes: Uint8Array;
+      readonly resource: Resource;
+      /** The address that a Bundle gives a Patient: others may name her by it. */
+      readonly url?: string;
+      /** Whom the row of a table names: an own name, or what somebody is called on a device. */
+      readonly person?: string;
+      /** The file of an archive in which it stands. */
+      readonly part?: string;
+      readonly checkpoint: Checkpoint;
+      readonly bytesRead: number;
+    }
+  | {
+      readonly kind: 'duplicate';
+      readonly line: number;
+      readonly checkpoint: Checkpoint;
+      readonly bytesRead: number;
+    }
+  | {
+      readonly kind: 'reject';
+      readonly line: number;
+      readonly code: RejectCode;
+      readonly about?: RejectFacts;
+      /** Of `deleted`: what an earlier import may have stored. */
+      readonly withdraws?: Resource;
+      readonly part?: string;
+      readonly checkpoint: Checkpoint;
+      readonly bytesRead: number;
+    };
+
+/** What a reason is about, for the person whose file it is; never for a log. */
+export interface RejectFacts {
+  /** Heading of the column, or type of the measure, as the file has it. */
+  readonly column?: string;
+  /** As the file has it. */
+  readonly unit?: string;
+  /** Of values in this column, when it is more than one. */
+  readonly count?: number;
+  /** Units, people or dates of which the person may say one. */
+  readonly choices?: readonly string[];
+}
+
+/** What a file leaves open, said once by the person whose file it is. */
+export interface ImportAnswers {
+  /** Where times without a zone were written: an IANA name or an offset. */
+  readonly zone?: string;
+  /** For columns that name no unit; of one measure or column, or of every one that has it. */
+  readonly units?: readonly { readonly measure?: string; readonly unit: string }[];
+  readonly dateOrder?: DateOrder;
+  /** Of dates that a spreadsheet left as numbers. */
+  readonly daysSince?: DaysSince;
+  /** What a column holds, by its heading. */
+  readonly columns?: Readonly<Record<string, string>>;
+  /** Patients of the file whose records are wanted, by their ids there; all when left out. */
+  readonly people?: readonly string[];
+}
+
+export interface ImportOptions {
+  readonly checkpoint?: Checkpoint;
+  readonly signal?: AbortSignal;
+}
+
+/** Bytes of a file, in any pieces: a browser's `File.stream()`, a Node stream, a list. */
+export type ByteSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+/** What an importer has found, before duplicates are sorted out. */
+export type Found =
+  | {
+      readonly kind: 'record';
+      readonly line: number;
+      readonly bytes: Uint8Array;
+      readonly resource: Resource;
+      readonly url?: string;
+      readonly person?: string;
+      readonly key?: string;
+      readonly part?: string;
+    }
+  | {
+      readonly kind: 'reject';
+      readonly line: number;
+      readonly code: RejectCode;
+      readonly about?: RejectFacts;
+      /** Of `deleted`: what an earlier import may have stored. */
+      readonly withdraws?: Resource;
+      readonly part?: string;
+    };

@@ -1,0 +1,105 @@
+import { RecordsError } from '../records-error.ts';
+import { kindOf } from './detect-format.ts';
+import { foundIn } from './parse-file.ts';
+import type { OpenOptions } from './parse-file.ts';
+import type { ByteSource, Found, ImportFormat, ImportItem } from './import-item.ts';
+import { peek } from './streams/peek.ts';
+import { at, objectsOf } from '../resource.ts';
+import { personOf } from './file-people.ts';
+import { sortOut } from './deduplicate.ts';
+import type { Reading } from './deduplicate.ts';
+
+/** What a file is, and what is in it. */
+export interface OpenedFile {
+  readonly format: ImportFormat;
+  readonly items: AsyncGenerator<ImportItem>;
+}
+
+/** Most of a compressed file that is held in memory, when its source can be read only once. */
+const BUFFERED_BYTES_MAX = 1024 * 1024 * 1024;
+
+/**
+ * Opens a file of any kind that is read here: FHIR as JSON, lines or XML, Apple Health, CDA documents, tables, and
+ * archives of them. The command line, the page and whoever else takes files come in here.
+ *
+ * A compressed file is verified before its first item, so it is read more than once. Pass a function that opens the
+ * file anew; any other source of a compressed file is held in memory.
+ * @throws RecordsError `format-unknown`, `file-damaged`; while the items are read, the errors of each format
+ */
+export async function openRecords(
+  source: ByteSource | (() => ByteSource),
+  options: OpenOptions,
+): Promise<OpenedFile> {
+  const reading: Reading = { bytesRead: 0 };
+  let reopen = typeof source === 'function' ? source : undefined;
+  let file = await peek(typeof source === 'function' ? source() : source);
+  let { name } = options;
+  let kind = kindOf(file.head, file.isWhole, name);
+  if (kind === 'gzip') {
+    const { gunzip } = await import('./archive/gzip.ts');
+    const open = await rereadable(file.source, reopen, options.signal);
+    for await (const _ of gunzip(open()));
+    reopen = () => gunzip(open());
+    name = name.replace(/\.gz(?:ip)?$/i, '');
+    file = await peek(reopen());
+    kind = kindOf(file.head, file.isWhole, name);
+    if (kind === 'gzip') throw new RecordsError('format-unknown', { is: 'packed twice' });
+  }
+  const format = kind === 'zip' ? kind : (options.format ?? kind);
+  const named = { ...options, name };
+  let found: AsyncIterable<Found>;
+  if (format === 'zip') {
+    const { openArchive } = await import('./archive/open-archive.ts');
+    found = await openArchive(await rereadable(file.source, reopen, options.signal), named, reading);
+  } else found = foundIn(format, file, named, reading);
+  return { format, items: sortOut(format, onlyAbout(found, options), reading, options) };
+}
+
+/** A function that reads a file from its beginning: first from the stream that is open, then by `reopen`. */
+async function rereadable(
+  opened: ByteSource,
+  reopen: (() => ByteSource) | undefined,
+  signal: AbortSignal | undefined,
+): Promise<() => ByteSource> {
+  const buffered = reopen === undefined ? await chunksOf(opened) : [];
+  const unread = reopen === undefined ? [] : [opened];
+  return async function* () {
+    for await (const chunk of unread.pop() ?? reopen?.() ?? buffered) {
+      signal?.throwIfAborted();
+      yield chunk;
+    }
+  };
+}
+
+async function chunksOf(source: ByteSource): Promise<Uint8Array[]> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of source) {
+    length += chunk.length;
+    if (length > BUFFERED_BYTES_MAX) throw new RecordsError('too-large', { bytesMax: BUFFERED_BYTES_MAX });
+    chunks.push(new Uint8Array(chunk));
+  }
+  return chunks;
+}
+
+async function* onlyAbout(
+  found: AsyncIterable<Found>,
+  { people, subject }: OpenOptions,
+): AsyncGenerator<Found> {
+  /** Files that belong to a document of somebody else. */
+  const files = new Set<unknown>();
+  for await (const one of found) {
+    const about = people && one.kind === 'record' ? personOf(one.resource) : undefined;
+    // What an import writes itself is about whoever imports: its reader has sorted out whose it is.
+    const isOwn = about === undefined || about === subject.replace(/^.*\//, '');
+    const isFile =
+      one.kind === 'record' && files.has(`${one.resource.resourceType}/${String(one.resource['id'])}`);
+    if (people === undefined || ((isOwn || people.includes(about)) && !isFile)) {
+      yield one;
+      continue;
+    }
+    if (one.kind === 'record')
+      for (const { attachment } of objectsOf(one.resource['content'])) files.add(at(attachment, 'url'));
+    yield { kind: 'reject', line: one.line, code: 'other-person' };
+  }
+}

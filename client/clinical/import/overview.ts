@@ -1,0 +1,139 @@
+import { RecordsError } from '../records-error.ts';
+import type { RecordsErrorCode } from '../records-error.ts';
+import type { ImportFormat, ImportItem, RejectCode, RejectFacts } from './import-item.ts';
+import type { OpenedFile } from './open-records.ts';
+import { FilePeople } from './file-people.ts';
+import type { FilePerson } from './file-people.ts';
+import type { JsonObject } from '../resource.ts';
+import { storedViewOf } from './record-preview.ts';
+
+/** Kinds of things that are listed by name; the rest is counted together. */
+const KINDS_MAX = 200;
+const LEFT_OUT_MAX = 200;
+
+/** All records of one kind in a file. */
+export interface KindView {
+  readonly what: string;
+  readonly unit?: string;
+  readonly count: number;
+  /** As written; left out when none has a time. */
+  readonly first?: string;
+  readonly last?: string;
+}
+
+export interface LeftOut {
+  readonly line: number;
+  readonly code: RejectCode;
+  readonly about?: RejectFacts;
+  readonly part?: string;
+}
+
+/** What an import understood of a file, before anything of it is stored. */
+export interface ImportOverview {
+  readonly format: ImportFormat;
+  readonly records: number;
+  readonly duplicates: number;
+  readonly kinds: readonly KindView[];
+  /** Of records that name their patient; empty for what a device or an app writes, which is about its owner. */
+  readonly people: readonly FilePerson[];
+  readonly leftOut: readonly LeftOut[];
+  /** Values and records, where `leftOut` lists reasons. */
+  readonly leftOutCount: number;
+  /** What ended the reading before the end of the file; what is counted here came before it. */
+  readonly failure?: { readonly code: RecordsErrorCode; readonly line?: number };
+}
+
+const leftOutOf = (item: Extract<ImportItem, { kind: 'reject' }>): LeftOut => ({
+  line: item.line,
+  code: item.code,
+  ...(item.about === undefined ? {} : { about: item.about }),
+  ...(item.part === undefined ? {} : { part: item.part }),
+});
+
+/** Adds up what a file holds, item by item. */
+export class OverviewCount {
+  readonly people = new FilePeople();
+  readonly #kinds = new Map<
+    string,
+    { what: string; unit?: string; count: number; first?: string; last?: string }
+  >();
+  readonly #leftOut: LeftOut[] = [];
+  readonly #subject: string;
+  #records = 0;
+  #duplicates = 0;
+  #leftOutCount = 0;
+
+  /** @param subject of the records that the import writes itself: whoever imports */
+  constructor(subject: string) {
+    this.#subject = subject.replace(/^.*\//, '');
+  }
+
+  add(item: ImportItem): void {
+    if (item.kind === 'duplicate') this.#duplicates += 1;
+    else if (item.kind === 'reject') {
+      this.#leftOutCount += item.about?.count ?? 1;
+      if (this.#leftOut.length < LEFT_OUT_MAX) this.#leftOut.push(leftOutOf(item));
+    } else {
+      this.#records += 1;
+      this.people.add(item);
+      const { what, unit, time, type } = storedViewOf(item.resource);
+      const name = unit === undefined ? type : what;
+      const key = `${name}|${unit ?? ''}`;
+      const kind = this.#kinds.get(key) ?? { what: name, ...(unit === undefined ? {} : { unit }), count: 0 };
+      kind.count += 1;
+      if (time !== undefined && (kind.first === undefined || time < kind.first)) kind.first = time;
+      if (time !== undefined && (kind.last === undefined || time > kind.last)) kind.last = time;
+      if (this.#kinds.size < KINDS_MAX || this.#kinds.has(key)) this.#kinds.set(key, kind);
+    }
+  }
+
+  /** @param known as `FilePeople.list` */
+  view(format: ImportFormat, known: readonly JsonObject[] = []): ImportOverview {
+    return {
+      format,
+      records: this.#records,
+      duplicates: this.#duplicates,
+      kinds: [...this.#kinds.values()].toSorted((a, b) => b.count - a.count),
+      people: this.people.list(known, this.#subject),
+      leftOut: this.#leftOut,
+      leftOutCount: this.#leftOutCount,
+    };
+  }
+}
+
+/** What ended the reading of a file, and where. */
+export function failureOf({ code, facts: { line } }: RecordsError): NonNullable<ImportOverview['failure']> {
+  return { code, ...(typeof line === 'number' ? { line } : {}) };
+}
+
+/**
+ * Reads a file to its end and says what it holds; nothing of it is kept.
+ * @param subject FHIR reference of whoever imports it
+ * @param knownOf asked when the file names people: Patients that say whose record it goes into
+ */
+export async function overviewOf(
+  { format, items }: OpenedFile,
+  subject: string,
+  {
+    onBytes = () => undefined,
+    knownOf = () => Promise.resolve([]),
+  }: {
+    readonly onBytes?: (bytesRead: number) => void;
+    readonly knownOf?: () => Promise<readonly JsonObject[]>;
+  } = {},
+): Promise<ImportOverview> {
+  const count = new OverviewCount(subject);
+  let failure: ImportOverview['failure'];
+  try {
+    for await (const item of items) {
+      count.add(item);
+      onBytes(item.bytesRead);
+    }
+  } catch (error) {
+    if (!(error instanceof RecordsError)) throw error;
+    failure = failureOf(error);
+  }
+  const { people } = count.view(format);
+  const view = count.view(format, people.length === 0 ? [] : await knownOf());
+  return failure === undefined ? view : { ...view, failure };
+}

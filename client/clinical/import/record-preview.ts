@@ -1,0 +1,53 @@
+import { categoryOf } from '../category.ts';
+import { clinicalMonthOf } from '../clinical-month.ts';
+import { ENGLISH, lineOf, readingOf } from '../display/index.ts';
+import { at, isObject, numberOf, objectsOf, textOf } from '../resource.ts';
+import type { Resource } from '../resource.ts';
+
+/** What a person reads of a record before it is stored: plain data, in English. */
+export interface StoredView {
+  /** `Heart rate`, `Blood pressure`, `Latex`. */
+  readonly what: string;
+  /** A number, `121/79` for a pressure, words for others; left out where there is none. */
+  readonly value?: number | string;
+  readonly unit?: string;
+  /** As precise as it was written. */
+  readonly time?: string;
+  /** FHIR type and the category by which the record is shared. */
+  readonly type: string;
+  readonly category: string;
+  readonly month: string;
+}
+
+export function storedViewOf(resource: Resource): StoredView {
+  const { resourceType: type } = resource;
+  const reading = readingOf(resource);
+  const value = lineOf(reading.value, ENGLISH);
+  const time = textOf(resource['effectiveDateTime']) ?? reading.time?.start ?? reading.time?.end ?? undefined;
+  return {
+    what: lineOf(reading.statement, ENGLISH),
+    ...(measuredOf(resource) ?? (value === '' ? {} : { value })),
+    ...(time === undefined ? {} : { time }),
+    type,
+    category: categoryOf(resource),
+    month: clinicalMonthOf(resource),
+  };
+}
+
+/** Value and unit of an Observation with one quantity, or with both pressures. */
+function measuredOf(resource: Resource): Pick<StoredView, 'value' | 'unit'> | undefined {
+  const quantityOf = (part: unknown) => {
+    const quantity = at(part, 'valueQuantity');
+    const value = numberOf(at(quantity, 'value'));
+    if (!isObject(quantity) || value === undefined || quantity['comparator'] !== undefined) return undefined;
+    return { value, unit: textOf(quantity['unit']) ?? textOf(quantity['code']) ?? '' };
+  };
+  const own = quantityOf(resource);
+  if (own) return own;
+  const byCode = (code: string) =>
+    quantityOf(
+      objectsOf(resource['component']).find((part) => textOf(at(part, 'code', 'coding', 'code')) === code),
+    );
+  const [upper, lower] = [byCode('8480-6'), byCode('8462-4')];
+  return upper && lower ? { value: `${upper.value}/${lower.value}`, unit: upper.unit } : undefined;
+}

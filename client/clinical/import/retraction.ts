@@ -1,0 +1,65 @@
+import { isStruck } from '../display/record-context.ts';
+import { at, isObject, objectsOf, textOf } from '../resource.ts';
+import type { JsonObject, Resource } from '../resource.ts';
+import { identityOf } from './fhir/bundle-entries.ts';
+import type { ImportItem } from './import-item.ts';
+
+/** What a source took back: the type and id of a resource, with its last state as far as the file has one. */
+export type Withdrawn = Resource;
+
+/** What an entry deletes; its id is all that a deletion has to say. */
+export function deletedBy(entry: JsonObject): Withdrawn | undefined {
+  const [resourceType, id] = identityOf(entry)?.split('/') ?? [];
+  if (resourceType === undefined || id === undefined) return undefined;
+  const lastUpdated = textOf(at(entry, 'response', 'lastModified'));
+  return { resourceType, id, meta: lastUpdated === undefined ? {} : { lastUpdated } };
+}
+
+const SUBJECTS = ['subject', 'patient', 'individual', 'beneficiary', 'for'];
+const subjectOf = (resource: Resource): string | undefined =>
+  SUBJECTS.map((member) => textOf(at(resource, member, 'reference'))).find((one) => one !== undefined);
+const updatedOf = (resource: Resource): number =>
+  Date.parse(textOf(at(resource, 'meta', 'lastUpdated')) ?? '');
+
+/**
+ * Whether a stored resource is one that was taken back: by type and id, and by subject where both name one, since two
+ * hospitals may both have an Observation/1. What was written after the withdrawal stays.
+ */
+export function isWithdrawnBy(stored: Resource, withdrawn: Withdrawn): boolean {
+  if (stored.resourceType !== withdrawn.resourceType || stored['id'] !== withdrawn['id']) return false;
+  const [subject, other] = [subjectOf(stored), subjectOf(withdrawn)];
+  const isSame = subject === undefined || other === undefined || subject === other;
+  return isSame && !isStruck(stored) && !(updatedOf(stored) > updatedOf(withdrawn));
+}
+
+/** Types that say otherwise than by `status` that they were entered in error. */
+const STRUCK: Readonly<Record<string, JsonObject>> = {
+  AllergyIntolerance: inError('allergyintolerance-verification'),
+  Condition: inError('condition-ver-status'),
+  Goal: { lifecycleStatus: 'entered-in-error' },
+};
+
+function inError(system: string): JsonObject {
+  const coding = { system: `http://terminology.hl7.org/CodeSystem/${system}`, code: 'entered-in-error' };
+  return { verificationStatus: { coding: [coding] } };
+}
+
+/** The stored resource as it holds from now on: everybody who finds it still reads what was taken back. */
+export function struckCopyOf(stored: Resource, { meta }: Withdrawn): Resource {
+  const struck = Object.hasOwn(STRUCK, stored.resourceType) ? STRUCK[stored.resourceType] : undefined;
+  // FHIR R4, ait-2 and con-5: what was entered in error has no clinical status.
+  const { clinicalStatus: _, ...kept } = stored;
+  return {
+    ...(struck !== undefined && 'verificationStatus' in struck ? kept : stored),
+    meta: { ...(isObject(stored['meta']) ? stored['meta'] : {}), ...objectsOf(meta)[0] },
+    ...(struck ?? { status: 'entered-in-error' }),
+  } as Resource;
+}
+
+/** What an item of an import takes back. */
+export function withdrawnIn(item: ImportItem): Withdrawn | undefined {
+  if (item.kind === 'reject') return item.withdraws;
+  return item.kind === 'record' && textOf(item.resource['id']) !== undefined && isStruck(item.resource)
+    ? item.resource
+    : undefined;
+}

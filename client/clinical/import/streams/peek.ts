@@ -1,0 +1,43 @@
+import type { ByteSource } from '../import-item.ts';
+
+/** Of the beginning of a file: more than the document type of a phone's export. */
+export const HEAD_BYTES = 64 * 1024;
+
+export interface Peeked {
+  readonly head: Uint8Array;
+  readonly isWhole: boolean;
+  readonly source: AsyncGenerator<Uint8Array>;
+}
+
+/** The beginning of a source, and all of it. */
+export async function peek(source: ByteSource): Promise<Peeked> {
+  const iterator =
+    Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]();
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  let isWhole = false;
+  while (length < HEAD_BYTES && !isWhole) {
+    const next = await iterator.next();
+    isWhole = next.done === true;
+    if (next.done === true) break;
+    parts.push(next.value.slice());
+    length += next.value.length;
+  }
+  const head = new Uint8Array(length);
+  let at = 0;
+  for (const part of parts) {
+    head.set(part, at);
+    at += part.length;
+  }
+  const all = async function* (): AsyncGenerator<Uint8Array> {
+    try {
+      yield head;
+      if (isWhole) return;
+      for (let next = await iterator.next(); next.done !== true; next = await iterator.next())
+        yield next.value;
+    } finally {
+      await iterator.return?.();
+    }
+  };
+  return { head: head.subarray(0, HEAD_BYTES), isWhole, source: all() };
+}

@@ -1,0 +1,251 @@
+import {
+  BODY_MASS_INDEX,
+  DIASTOLIC,
+  GLUCOSE,
+  HEART_RATE,
+  HEIGHT,
+  OXYGEN_SATURATION,
+  RESPIRATION,
+  STEPS,
+  SYSTOLIC,
+  TEMPERATURE,
+  WEIGHT,
+} from '../../vitals/vital-sign-codes.ts';
+import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
+
+/** What a column holds. `pressure` is `121/79` in one cell; `kind` names the measure of `value` in every row. */
+export type Role =
+  | VitalSign
+  | 'pressure'
+  | 'time'
+  | 'zone'
+  | 'unit'
+  | 'kind'
+  | 'value'
+  | 'event'
+  | 'person'
+  | 'control';
+
+/**
+ * Headings as devices, apps and people write them: small letters, words parted by one space, without accents, brackets
+ * and units. To teach the import a new heading, add it to its row.
+ */
+const HEADINGS: readonly (readonly [Role, string])[] = [
+  [
+    HEART_RATE,
+    `heart rate, heartrate, pulse, pulse rate, hr, pr, bpm, beats per minute, heart beat, puls, pulsfrequenz, herzfrequenz,
+    herzschlag, frequence cardiaque, pouls, frecuencia cardiaca, pulso, pulsaciones, frequenza cardiaca, polso, battito,
+    frequencia cardiaca, hartslag, polsslag, tetno, pul, pulso cardiaco, battiti, hjartfrekvens, النبض,
+    معدل ضربات القلب, ضربات القلب, пульс, чсс, nabız, nabiz, 맥박, 심박수, 心拍数, 脈拍, 脈拍数, 脉搏, 心率`,
+  ],
+  [
+    RESPIRATION,
+    `respiratory rate, respiration rate, respiration, breathing rate, breaths per minute, atemfrequenz, atmung,
+    frequence respiratoire, frecuencia respiratoria, frequenza respiratoria, frequencia respiratoria,
+    ademhalingsfrequentie, andningsfrekvens, czestosc oddechow, معدل التنفس, 呼吸数, 呼吸频率`,
+  ],
+  [
+    TEMPERATURE,
+    `temperature, temp, body temperature, temperatur, korpertemperatur, temperature corporelle, temperatura,
+    temperatura corporal, temperatura corporea, temperatuur, lichaamstemperatuur, kroppstemperatur,
+    temperatura ciala, температура, vucut sıcaklıgı, 체온, الحرارة, درجة الحرارة, 体温`,
+  ],
+  [
+    OXYGEN_SATURATION,
+    `spo2, sp o2, sao2, o2, o2 sat, sat o2, sats, o2 saturation, oxygen saturation, blood oxygen, blood oxygen level, blood oxygen saturation,
+    oxygen, pulse oximetry, sauerstoffsattigung, blutsauerstoff, sauerstoff, saturation, saturation en oxygene,
+    oxygene sanguin, saturacion de oxigeno, oxigeno en sangre, saturazione, saturazione di ossigeno, ossigeno nel sangue,
+    saturacao de oxigenio, zuurstofsaturatie, bloedzuurstof, syremattnad, saturacja, الأكسجين, تشبع الأكسجين,
+    血中酸素, 血中酸素ウェルネス, 血氧, 血氧饱和度`,
+  ],
+  [
+    SYSTOLIC,
+    `systolic, sys, syst, systole, sbp, bp sys, systolic bp, blood pressure systolic, upper value, high pressure,
+    systolisch, oberer wert, blutdruck systolisch, systolique, sistolica, sistolico, bovendruk, skurczowe, tension
+    maximale, pressione massima, massima, overtryck, систолическое, верхнее, sistolik, buyuk tansiyon, 수축기, 수축기 혈압, الانقباضي, 最高血圧,
+    収縮期血圧, 收缩压, 高压`,
+  ],
+  [
+    DIASTOLIC,
+    `diastolic, dia, diast, diastole, dbp, bp dia, diastolic bp, blood pressure diastolic, lower value, low pressure,
+    diastolisch, unterer wert, blutdruck diastolisch, diastolique, diastolica, diastolico, onderdruk, rozkurczowe, tension
+    minimale, pressione minima, minima, undertryck, диастолическое, нижнее, diyastolik, kucuk tansiyon, 이완기, 이완기 혈압, الانبساطي,
+    最低血圧, 拡張期血圧, 舒张压, 低压`,
+  ],
+  [
+    'pressure',
+    `blood pressure, bp, pressure, blutdruck, rr, tension arterielle, tension, presion arterial, pressione arteriosa,
+    pressione, pressao arterial, bloeddruk, cisnienie, blodtryck, cisnienie krwi, давление, артериальное давление, tansiyon, 혈압, ضغط الدم, 血圧, 血压`,
+  ],
+  [
+    GLUCOSE,
+    `glucose, blood glucose, blood sugar, sugar, bg, b g, bgl, sgv, cgm, glucose value, cgm glucose value, glucose reading,
+    glucose level, blood glucose level, blood glucose value, sensor glucose, historic glucose, scan glucose,
+    strip glucose, smbg, cbg, mbg, blood sugar measurement, blood glucose reading, glukose, glucosewert, glukosewert, blutzucker, bz,
+    blutzuckerwert, blutzuckermessung, gewebezucker, glukosewert verlauf, glukose scan, teststreifen blutzucker, glycemie,
+    glucose sanguin, glucosa, glucemia, azucar en sangre, medicion de glucosa en sangre, glicemia, glicose, glicose no
+    sangue, bloedsuiker, bloedglucose, glukoza, blodsocker, blodglukos, cukier, cukier we krwi, poziom cukru,
+    poziom glukozy, taux de glucose, azucar, глюкоза, сахар крови, kan sekeri, 혈당, السكر, سكر الدم, الجلوكوز, 血糖, 血糖値, 血糖值`,
+  ],
+  [
+    WEIGHT,
+    `weight, body weight, bodyweight, body mass, gewicht, korpergewicht, poids, poids corporel, peso, peso corporal,
+    peso corporeo, lichaamsgewicht, waga, vikt, kroppsvikt, masa ciala, вес, kilo, 체중, الوزن, 体重`,
+  ],
+  [
+    HEIGHT,
+    `height, body height, große, grosse, korpergroße, korpergrosse, taille, altura, estatura, altezza, statura, lengte,
+    lichaamslengte, wzrost, langd, kroppslangd, рост, boy, 신장, الطول, 身長, 身高`,
+  ],
+  [
+    BODY_MASS_INDEX,
+    'bmi, body mass index, imc, indice de masse corporelle, indice de masa corporal, 体质指数',
+  ],
+  [
+    STEPS,
+    `steps, step count, total steps, daily steps, steps taken, schritte, schrittzahl, schrittanzahl, anzahl schritte, pas,
+    nombre de pas, pasos, passi, passos, stappen, kroki, liczba krokow, steg, antal steg, numero di passi,
+    numero de pasos, numero de passos, aantal stappen, шаги, adım, 걸음수, الخطوات, 歩数, 步数`,
+  ],
+  [
+    'time',
+    `time, date, datetime, date time, date string, date and time, timestamp, measured at, measurement time, measurement date,
+    time of measurement, recorded at, recorded on, measured on, taken at, taken on, device timestamp, start time,
+    start date, start, startdate, sample time, starttime, local time, day, day time, eventtime, event time, reading time, datum, zeit,
+    uhrzeit, datum uhrzeit, datum und uhrzeit, zeitpunkt, zeitstempel, geratezeitstempel, messzeit, messzeitpunkt,
+    messdatum, heure, date heure, date et heure, horodatage, horodatage de l appareil, fecha, hora, fecha y hora,
+    fecha hora, data, ora, data ora, data e ora, data e hora, data hora, tijd, tijdstip, datum en tijd, data i godzina,
+    godzina, czas, tid, klockslag, datum tid, datum och tid, дата, время, дата и время, tarih, saat, 날짜, 시간, 측정일시, التاريخ, الوقت, التاريخ والوقت, timestamp unix ms, unix time, unix timestamp, epoch, 日時, 日付, 時刻, 測定日時, 測定日, 測定時刻, 测量时间, 测量日期, 时间, 日期, created at, created, creation date, creationdate, date created,
+    createtime, create time, csv date, updated at`,
+  ],
+  [
+    'zone',
+    'time offset, zone, time zone, timezone, utc offset, offset, tz, zeitzone, fuseau horaire, zona horaria',
+  ],
+  [
+    'unit',
+    'unit, units, bg unit, b g unit, einheit, b g einheit, bg einheit, unite, unidad, unita, unidade, eenheid',
+  ],
+  // Cuffs and scales of a household know several people.
+  [
+    'person',
+    `user, user name, username, user id, userid, name, person, patient, patient name, profile, member, benutzer, nutzer,
+    anwender, utilisateur, usuario, utente, gebruiker, uzytkownik, anvandare, المستخدم, المريض, ユーザー, 用户`,
+  ],
+  [
+    'kind',
+    'type, item type, event type, measure, measurement, parameter, metric, vital sign, vital, messgroße, messwerttyp',
+  ],
+  // A strip that measured the liquid of the maker, not blood.
+  [
+    'control',
+    `control test, control solution, control result, control, funktionskontrolle, kontrolltest, kontrolllosung,
+    test de controle, solution de controle, prueba de control, test di controllo, controletest`,
+  ],
+  ['value', 'value, reading, result, qty, quantity, wert, messwert, valeur, valor, valore, waarde'],
+];
+
+/** Words that say of a heading only that something was measured there: `Date de la mesure`, `Blood sugar reading`. */
+const FILLERS = new Set(
+  `of the at de la le les l d du del della di da do das der des en mesure mesures mesuree medicion medida misurazione
+  medicao meting pomiaru pomiar matning matvarde messung measurement measurements measure measured reading readings
+  recorded test`.split(/\s+/),
+);
+
+/** In this order a time is taken from when a row has several: when it was measured before when it was typed in. */
+const RANKS = new Map<string, number>();
+const ROLES = new Map<string, Role>();
+for (const [role, words] of HEADINGS)
+  for (const word of words.split(',')) {
+    const heading = word.replaceAll(/\s+/g, ' ').trim();
+    ROLES.set(heading, role);
+    RANKS.set(heading, RANKS.size);
+  }
+
+export const roleOfWords = (words: string): Role | undefined => {
+  const core = words.split(' ').filter((word) => !FILLERS.has(word));
+  const role = ROLES.get(words) ?? ROLES.get(core.join(' '));
+  if (role !== undefined) return role;
+  // Whatever stands beside these two, they mean one thing.
+  if (/\b(?:systol|sistol|skurcz)/.test(words)) return SYSTOLIC;
+  return /\b(?:diastol|rozkurcz)/.test(words) ? DIASTOLIC : undefined;
+};
+/** What a person may say that a column holds: the first name of each row, and whatever else stands there. */
+export const COLUMN_MEANINGS: readonly string[] = HEADINGS.flatMap(([role, words]) =>
+  typeof role === 'object' || role === 'pressure' || role === 'time'
+    ? (words.split(',')[0] ?? '').trim()
+    : [],
+);
+export const rankOfTime = (words: string): number => RANKS.get(words) ?? Number.MAX_SAFE_INTEGER;
+
+/** Words of a column that sums up several readings: no reading of its own. */
+const SUMMARIES =
+  /(?:^| )(?:avg|average|mean|median|min|minimum|max|maximum|lowest|highest|resting|nightly|durchschnitt|mittelwert|mittlere|ruhe|ruhepuls|moyenne|promedio|media|medio|gemiddelde|srednia|srednie|medel|snitt)(?: |$)/;
+export const isSummary = (words: string): boolean => SUMMARIES.test(words);
+
+/** A table that a device or an app writes, where its headings alone do not say everything. */
+export interface TableForm {
+  readonly name: string;
+  /** Headings that it has, among others. */
+  readonly headings: readonly string[];
+  /** In the name of the file, where the headings could be of another measure as well. */
+  readonly file?: RegExp;
+  /** What its column of values holds, where no other column says it. */
+  readonly value?: VitalSign;
+  /** What other columns hold, where their headings do not say it. */
+  readonly columns?: Readonly<Record<string, VitalSign>>;
+  /** Units of columns that name none: each of the measures that have it. */
+  readonly units?: readonly string[];
+  /** Its times are of this zone, whatever a column says of the zone of the place. */
+  readonly zone?: string;
+  /** Rows that are readings, by their event; others are settings and alarms. */
+  readonly events?: { readonly heading: string; readonly readings: readonly string[] };
+  /** Its rows are sums of a day: one of each device, and one of all together, which has this cell. */
+  readonly days?: { readonly heading: string; readonly all: string };
+}
+
+/** To teach the import another device whose headings leave something open, add a row. */
+export const TABLE_FORMS: readonly TableForm[] = [
+  {
+    name: 'Samsung Health',
+    headings: ['start time', 'time offset', 'count'],
+    file: /step_count/,
+    columns: { count: STEPS },
+    zone: 'UTC',
+  },
+  {
+    name: 'Samsung Health',
+    headings: ['start time', 'time offset', 'datauuid'],
+    units: ['kg', 'cm', 'Cel', 'mmol/L'],
+    zone: 'UTC',
+  },
+  {
+    name: 'Samsung Health',
+    headings: ['count', 'source type', 'day time'],
+    columns: { count: STEPS },
+    days: { heading: 'source type', all: '-2' },
+  },
+  {
+    name: 'Samsung Health',
+    headings: ['step count', 'day time'],
+    days: { heading: 'deviceuuid', all: 'VfS0qUERdZ' },
+  },
+  { name: 'Garmin', headings: ['actual', 'goal'], file: /steps/i, columns: { actual: STEPS } },
+  { name: 'Withings', headings: ['date', 'value'], file: /steps/i, value: STEPS },
+  {
+    name: 'Zepp',
+    headings: ['time', 'weight', 'fat rate', 'body water rate'],
+    units: ['kg', 'cm'],
+  },
+  {
+    name: 'Dexcom Clarity',
+    headings: ['event type', 'glucose value', 'transmitter id'],
+    events: { heading: 'event type', readings: ['egv', 'calibration'] },
+  },
+  { name: 'Nightscout', headings: ['sgv', 'date string'], units: ['mg/dL'] },
+  // Strips must not be too cold: no other meter says so.
+  { name: 'Accu-Chek', headings: ['temperaturwarnung'], value: GLUCOSE },
+  { name: 'Accu-Chek', headings: ['temperature warning'], value: GLUCOSE },
+  // Its archive has the seconds of the pulse in UTC.
+  { name: 'Fitbit', headings: ['date time', 'bpm', 'confidence'], zone: 'UTC' },
+];

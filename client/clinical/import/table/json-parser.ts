@@ -1,0 +1,62 @@
+import Papa from 'papaparse';
+import { isObject, objectsOf } from '../../resource.ts';
+import type { JsonObject } from '../../resource.ts';
+import { foundInRows } from './csv-parser.ts';
+import type { TableOptions } from './csv-parser.ts';
+import { collect, foundInDocument } from '../fhir/json-parser.ts';
+import type { ByteSource, Found } from '../import-item.ts';
+import type { Reading } from '../deduplicate.ts';
+
+/** The members of an object as columns; of an object within it, each by its own name. */
+function cellsOf(row: JsonObject): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(row).flatMap(([name, value]) => {
+      if (isObject(value)) return Object.entries(value).filter(([, inner]) => !isObject(inner));
+      return Array.isArray(value) ? [] : [[name, value] as const];
+    }),
+  );
+}
+
+/** Lists of readings: the file itself, or lists that it names. */
+function tablesIn(value: unknown): JsonObject[][] {
+  const lists = Array.isArray(value)
+    ? [value]
+    : isObject(value)
+      ? Object.values(value).filter(Array.isArray)
+      : [];
+  return lists.map(objectsOf).filter((rows) => rows.length > 0);
+}
+
+const isFhir = (value: unknown): boolean =>
+  objectsOf(value).some((one) => typeof one['resourceType'] === 'string');
+
+/** UTF-8 or nothing: what is no JSON is for the reader of FHIR to name. */
+function parsed(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Readings as JSON, as apps and devices write them: a list of objects is a table, whose headings are the names of the
+ * members. Lines are counted in readings.
+ * @throws RecordsError as `foundInRows`, and as `foundInDocument` for what has no list
+ */
+export async function* foundInJson(
+  source: ByteSource,
+  options: TableOptions,
+  reading: Reading,
+): AsyncGenerator<Found> {
+  const bytes = await collect(source, reading);
+  const value = parsed(bytes);
+  const tables = isFhir(value) ? [] : tablesIn(value);
+  if (tables.length === 0) return yield* foundInDocument([bytes], { bytesRead: 0 });
+  for (const table of tables) {
+    const rows = table.map(cellsOf);
+    const columns = [...new Set(rows.flatMap(Object.keys))];
+    const text = Papa.unparse({ fields: columns, data: rows as unknown[] });
+    yield* foundInRows([new TextEncoder().encode(text)], options, { bytesRead: 0 });
+  }
+}

@@ -1,0 +1,189 @@
+import { offsetOfLocal, offsetText, zoneOf } from './time-zone.ts';
+import type { Zone } from './time-zone.ts';
+
+/** Which of the numbers of `03/04/2026` is the day. */
+export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
+export type DateOrder = (typeof DATE_ORDERS)[number];
+
+export interface TimeRules {
+  /** Of times that name none. */
+  readonly zone?: Zone | undefined;
+  /** Of dates in which day and month could be either. */
+  readonly order?: DateOrder | undefined;
+}
+
+interface Clock {
+  readonly hour: number;
+  readonly minute: number;
+  readonly second: number;
+  readonly fraction: string;
+}
+
+/** What somebody wrote into a cell for a time, taken apart; the zone is whatever text stood behind it. */
+export interface WrittenTime {
+  /** Year, month and day; of a date in figures whose order is open the three as they stand. */
+  readonly date?: readonly [number, number, number];
+  readonly isOpen?: boolean;
+  readonly clock?: Clock;
+  readonly zone?: Zone;
+  readonly epochMs?: number;
+}
+
+export type TimeFault = 'bad-time' | 'zone-missing' | 'date-order-missing';
+
+/** Nobody's measurement is older, and a clock that is more than a year ahead is wrong. */
+const YEAR_MIN = 1900;
+const AHEAD_MS_MAX = 366 * 24 * 3_600_000;
+/** Seconds and milliseconds of the years 2001 to 2286 have so many digits. */
+const UNIX_SECONDS = /^\d{10}(?:\.\d+)?$/;
+const UNIX_MILLISECONDS = /^\d{13}$/;
+
+const CLOCK =
+  /(?:^|[\sT,])(\d{1,2})(?:[:.]|\s?h\s?)(\d{2})(?:[:.](\d{2})(?:[.,:](\d{1,9}))?)?\s*([ap]\.?\s?m\b\.?)?\s*(Z|(?:UTC|GMT)?\s*[+-]\d{1,2}(?::?\d{2})?|UTC|GMT|[A-Z][A-Za-z_]+\/[A-Za-z_+/-]+|[A-Z]{2,4}T|MES?Z)?(?:\s*(?:uhr|h))?$/i;
+
+/**
+ * Minutes ahead of UTC of letters behind a time that have one meaning: Europe's, and those of RFC 5322, 4.3, but for
+ * CST, which is China's as well. Where others were written the person says.
+ */
+const LETTERS = new Map<string, number>(
+  Object.entries({
+    WET: 0,
+    WEST: 60,
+    CET: 60,
+    CEST: 120,
+    MEZ: 60,
+    MESZ: 120,
+    EET: 120,
+    EEST: 180,
+    EDT: -240,
+    EST: -300,
+    CDT: -300,
+    MDT: -360,
+    MST: -420,
+    PDT: -420,
+    PST: -480,
+  }),
+);
+
+/** Month names of the languages that devices write, by the platform's own tables. */
+const MONTHS = new Map<string, number>();
+function monthOf(name: string): number | undefined {
+  if (MONTHS.size === 0)
+    for (const language of ['en', 'de', 'fr', 'es', 'it', 'pt', 'nl', 'sv', 'pl'])
+      for (const month of ['long', 'short'] as const)
+        for (const part of [{ month }, { month, day: 'numeric' } as const]) {
+          const format = new Intl.DateTimeFormat(language, { ...part, timeZone: 'UTC' });
+          for (let i = 0; i < 12; i += 1) {
+            const parts = format.formatToParts(Date.UTC(2026, i, 3));
+            MONTHS.set(plain(parts.find(({ type }) => type === 'month')?.value ?? ''), i + 1);
+          }
+        }
+  return MONTHS.get(plain(name)) ?? MONTHS.get(plain(name).slice(0, 3));
+}
+const plain = (text: string): string =>
+  text
+    .toLowerCase()
+    .normalize('NFD')
+    .replaceAll(/\p{M}|\./gu, '');
+
+function dateOf(text: string): Pick<WrittenTime, 'date' | 'isOpen'> | undefined {
+  const compact = /^(\d{4})(\d{2})(\d{2})$/.exec(text);
+  const written = compact ?? /^(\d{4})\s?[-./年]\s?(\d{1,2})\s?[-./月]\s?(\d{1,2})日?$/.exec(text);
+  if (written) return { date: [Number(written[1]), Number(written[2]), Number(written[3])] };
+  const figures = /^(\d{1,2})\s?[-./]\s?(\d{1,2})\s?[-./]\s?(\d{4}|\d{2})$/.exec(text);
+  if (figures) return { date: [Number(figures[1]), Number(figures[2]), Number(figures[3])], isOpen: true };
+  // Names: a weekday before and words such as "de" between say nothing.
+  const words = text.match(/\d+|\p{L}+\.?/gu) ?? [];
+  const [first = '', second = '', ...others] = words.filter((word) => /^\d+$/.test(word));
+  const month = words.flatMap((word) => (/^\d/.test(word) ? [] : (monthOf(word) ?? [])))[0];
+  if (month === undefined || second === '' || others.length > 0) return undefined;
+  if (first.length === 4) return { date: [Number(first), month, Number(second)] };
+  return { date: [yearOf(Number(second)), month, Number(first)] };
+}
+
+const yearOf = (figures: number): number => (figures < 100 ? 2000 + figures : figures);
+
+/** Takes apart what a cell says of a time: date, clock, zone, or seconds since 1970. Undefined when it says none. */
+export function writtenTime(cell: string): WrittenTime | undefined {
+  const text = cell.trim().replaceAll(/[\s\u202F\u00A0]+/g, ' ');
+  if (UNIX_MILLISECONDS.test(text)) return { epochMs: Number(text) };
+  if (UNIX_SECONDS.test(text)) return { epochMs: Math.round(Number(text) * 1000) };
+  // `930` and `1905`, as people write a clock beside a date.
+  const [, hours, minutes] = /^(\d{1,2})([0-5]\d)$/.exec(text) ?? [];
+  if (hours !== undefined && Number(hours) < 24)
+    return { clock: { hour: Number(hours), minute: Number(minutes), second: 0, fraction: '' } };
+  const found = CLOCK.exec(text);
+  // 13.03.26 is a date; with points alone only a clock of two parts stands by itself.
+  const match = found && (found.index > 0 || found[0].includes(':') || found[3] === undefined) ? found : null;
+  const before = (match ? text.slice(0, match.index) : text).replace(/,$/, '').trim();
+  const date = before === '' ? undefined : dateOf(before);
+  if ((before !== '' && date === undefined) || (!match && date === undefined)) return undefined;
+  if (!match) return date;
+  const half = match[5]?.toLowerCase();
+  const said = Number(match[1]);
+  if (half !== undefined && (said < 1 || said > 12)) return undefined;
+  const hour = half === undefined ? said : (said % 12) + (half.startsWith('p') ? 12 : 0);
+  const zone = LETTERS.get(match[6]?.toUpperCase() ?? '') ?? zoneOf(match[6] ?? '');
+  const clock = { hour, minute: Number(match[2]), second: Number(match[3] ?? 0), fraction: match[4] ?? '' };
+  return { ...date, clock, ...(zone === undefined ? {} : { zone }) };
+}
+
+/** The order that a date in figures shows by itself: its day is above 12. */
+export function orderShownBy({ date, isOpen }: WrittenTime): DateOrder | undefined {
+  if (date === undefined || isOpen !== true) return undefined;
+  const [first, second, year] = date;
+  // Of 26-03-13 the first could be the year as well.
+  if (first === second || (year < 20 && first > 12)) return undefined;
+  return first > 12 ? 'dmy' : second > 12 ? 'mdy' : undefined;
+}
+
+/** Year, month, day; null when the order is open. No day at all when it contradicts the order. */
+function calendarOf({ date, isOpen }: WrittenTime, order: DateOrder | undefined, nowMs: number) {
+  const [a, b, c] = date ?? [0, 0, 0];
+  if (isOpen !== true) return [a, b, c] as const;
+  if (order === 'ymd') return [yearOf(a), b, c] as const;
+  const thisYear = new Date(nowMs).getUTCFullYear();
+  const isRecent = (year: number): boolean => year <= thisYear + 1 && year > thisYear - 5;
+  // 26-03-13 is of 2013, unless the year came first.
+  if (order === undefined && c < 32 && isRecent(2000 + a) && !isRecent(yearOf(c))) return null;
+  const sure = orderShownBy({ date: [a, b, c], isOpen }) ?? order ?? (a === b ? 'dmy' : undefined);
+  if (sure === undefined) return null;
+  return order !== undefined && sure !== order
+    ? ([0, 0, 0] as const)
+    : sure === 'dmy'
+      ? ([yearOf(c), b, a] as const)
+      : ([yearOf(c), a, b] as const);
+}
+
+const two = (value: number): string => String(value).padStart(2, '0');
+
+/**
+ * The time as FHIR writes it: with its zone, or a day alone where no clock was written.
+ * @param nowMs what lies more than a year behind it is no measurement
+ */
+export function fhirTime(
+  written: WrittenTime,
+  rules: TimeRules,
+  nowMs: number,
+): { readonly iso: string } | { readonly fault: TimeFault } {
+  if (written.epochMs !== undefined) {
+    if (written.epochMs > nowMs + AHEAD_MS_MAX) return { fault: 'bad-time' };
+    return { iso: new Date(written.epochMs).toISOString().replace('.000', '') };
+  }
+  const calendar = calendarOf(written, rules.order, nowMs);
+  if (calendar === null) return { fault: 'date-order-missing' };
+  const [year, month, day] = calendar;
+  const { hour = 0, minute = 0, second = 0, fraction = '' } = written.clock ?? {};
+  const localMs = Date.UTC(year, month - 1, day, hour, minute, second);
+  const back = new Date(localMs);
+  const isReal =
+    back.getUTCMonth() === month - 1 && back.getUTCDate() === day && hour < 24 && minute < 60 && second < 60;
+  if (!isReal || year < YEAR_MIN || localMs > nowMs + AHEAD_MS_MAX) return { fault: 'bad-time' };
+  const date = `${year}-${two(month)}-${two(day)}`;
+  if (written.clock === undefined) return { iso: date };
+  const zone = written.zone ?? rules.zone;
+  if (zone === undefined) return { fault: 'zone-missing' };
+  const parts = /[1-9]/.test(fraction) ? `.${fraction}` : '';
+  const clock = `${two(hour)}:${two(minute)}:${two(second)}${parts}`;
+  return { iso: `${date}T${clock}${offsetText(offsetOfLocal(zone, localMs))}` };
+}

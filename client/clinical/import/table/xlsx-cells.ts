@@ -1,0 +1,75 @@
+import { textOfDays } from './serial-date.ts';
+import type { DaysSince } from './serial-date.ts';
+
+/** How the number in a cell is shown. */
+export interface CellFormat {
+  readonly hasDate: boolean;
+  readonly hasClock: boolean;
+  readonly isPercent: boolean;
+}
+
+/** Formats that have a number and no text of their own (ECMA-376, part 1, 18.8.30). */
+const BUILT_IN: Readonly<Record<number, string>> = {
+  9: '0%',
+  10: '0.00%',
+  ...Object.fromEntries(
+    [14, 15, 16, 17, 27, 28, 29, 30, 31, 36, 50, 51, 52, 53, 54, 57, 58].map((id) => [id, 'y']),
+  ),
+  ...Object.fromEntries([18, 19, 20, 21, 32, 33, 34, 35, 45, 46, 47, 55, 56].map((id) => [id, 'h'])),
+  22: 'y h',
+};
+
+function formatOf(code: string): CellFormat {
+  // Texts, colours and languages are no part of the pattern.
+  const pattern = (code.split(';')[0] ?? '').replaceAll(
+    /"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi,
+    '',
+  );
+  return {
+    hasDate: /[yd]|m{3}/i.test(pattern),
+    hasClock: /[hs]/i.test(pattern),
+    isPercent: pattern.includes('%'),
+  };
+}
+
+/** The formats of a workbook, in the order in which its cells name them. */
+export function formatsOf(
+  read: (handlers: {
+    open(name: string, said: (attribute: string) => string | undefined): void;
+    close(name: string): void;
+  }) => void,
+): readonly CellFormat[] {
+  const codes = new Map<string, string>();
+  const formats: CellFormat[] = [];
+  let isOfCells = false;
+  read({
+    open: (name, said) => {
+      const id = said('numFmtId') ?? '0';
+      if (name === 'numFmt') codes.set(id, said('formatCode') ?? '');
+      if (name === 'cellXfs') isOfCells = true;
+      if (name === 'xf' && isOfCells) formats.push(formatOf(codes.get(id) ?? BUILT_IN[Number(id)] ?? ''));
+    },
+    close: (name) => {
+      if (name === 'cellXfs') isOfCells = false;
+    },
+  });
+  return formats;
+}
+
+/** What a cell shows, in the one spelling that no reader of tables takes for another. */
+export function cellText(
+  type: string,
+  value: string,
+  format: CellFormat | undefined,
+  since: DaysSince,
+): string {
+  if (type === 'e') return '';
+  if (type !== 'n') return value;
+  const number = Number(value);
+  if (format?.hasDate === true || format?.hasClock === true)
+    return textOfDays(number, since, format.hasClock || number % 1 !== 0);
+  // Spreadsheets write 64.3 as 64.299999999999997.
+  const shown = String(Number((number * (format?.isPercent === true ? 100 : 1)).toPrecision(14)));
+  // Three digits behind a point could be thousands.
+  return `${shown}${/\.\d{3}$/.test(shown) ? '0' : ''}${format?.isPercent === true ? '%' : ''}`;
+}

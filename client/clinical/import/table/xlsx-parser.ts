@@ -1,0 +1,78 @@
+import { RecordsError } from '../../records-error.ts';
+import { foundInRows } from './csv-parser.ts';
+import type { TableOptions } from './csv-parser.ts';
+import type { ByteSource, Found } from '../import-item.ts';
+import { ToldOnce } from '../warning-counter.ts';
+import type { Reading } from '../deduplicate.ts';
+import { PART_BYTES_MAX, Workbook, WORKBOOK_BYTES_MAX } from './xlsx-workbook.ts';
+import { verifyZip } from '../archive/zip.ts';
+
+async function bytesOf(source: ByteSource, reading: Reading): Promise<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  for await (const part of source) {
+    parts.push(part);
+    length += part.length;
+    reading.bytesRead += part.length;
+    if (length > WORKBOOK_BYTES_MAX) throw new RecordsError('too-large', { bytesMax: WORKBOOK_BYTES_MAX });
+  }
+  const bytes = new Uint8Array(length);
+  let at = 0;
+  for (const part of parts) {
+    bytes.set(part, at);
+    at += part.length;
+  }
+  return bytes;
+}
+
+/**
+ * The readings on every sheet of an Excel workbook, each with its sheet.
+ * @throws RecordsError `file-damaged` before the first reading; as `foundInRows` does, when no sheet is a table of readings
+ */
+export async function* foundInWorkbook(
+  source: ByteSource,
+  options: TableOptions,
+  reading: Reading,
+): AsyncGenerator<Found> {
+  const bytes = await bytesOf(source, reading);
+  // Larger parts are refused when they are used.
+  await verifyZip(
+    () => [bytes],
+    ({ size }) => size <= PART_BYTES_MAX,
+  );
+  const { sheets, daysSince } = new Workbook(bytes);
+  const [only, ...others] = sheets;
+  const known = { daysSince, ...options };
+  if (only && others.length === 0) return yield* foundInRows(only.rows(), known, { bytesRead: 0 });
+  const once = new ToldOnce();
+  let failure: RecordsError | undefined;
+  let isRead = false;
+  /** Of sheets that are no tables of readings: it matters when all are none. */
+  const strange: Found[] = [];
+  for (const { name, rows } of sheets) {
+    let waiting: Found[] | undefined = [];
+    try {
+      for await (const found of foundInRows(rows(), known, { bytesRead: 0 })) {
+        const one = { ...found, part: name };
+        if (found.kind === 'reject' && waiting) waiting.push(one);
+        else {
+          yield* waiting ?? [];
+          waiting = undefined;
+          yield one;
+        }
+      }
+      yield* waiting ?? [];
+      isRead = true;
+    } catch (error) {
+      if (!(error instanceof RecordsError)) throw error;
+      strange.push(...(waiting ?? []));
+      failure ??= error;
+      once.add('file-unknown', 1, { column: name });
+    }
+  }
+  if (!isRead) {
+    yield* strange;
+    throw failure ?? new RecordsError('no-table', { line: 1 });
+  }
+  yield* once.take();
+}

@@ -1,0 +1,58 @@
+import { keywordsOf } from './keywords.ts';
+import { messageTextOf } from '../message.ts';
+import { isObject, textOf } from '../resource.ts';
+import type { JsonObject } from '../resource.ts';
+import { wordsOf } from './tokenizer.ts';
+
+const SIMILAR_MAX = 16;
+/** Fewer letters are within, or one slip away from, too many words. */
+const LETTERS_MIN = 4;
+
+/** The words by which a resource is found, or the note whose text it is. */
+export function searchedWordsIn(resource: unknown): string[] {
+  if (!isObject(resource)) return [];
+  const keywords = keywordsOf(resource, { category: '', month: '' });
+  return [...keywords.filter((one) => /^[\p{L}\p{M}\p{N}]+$/u.test(one)), ...wordsOf(proseOf(resource))];
+}
+
+function proseOf(resource: JsonObject): string {
+  const isText = resource['resourceType'] === 'Binary' && resource['contentType'] === 'text/plain';
+  if (!isText) return messageTextOf(resource);
+  try {
+    const bytes = Uint8Array.from(atob(textOf(resource['data']) ?? ''), (char) => char.charCodeAt(0));
+    return new TextDecoder().decode(bytes);
+  } catch {
+    return '';
+  }
+}
+
+/**
+ * Known words that somebody may have meant, the shortest first, whatever their accents: those that begin with what was typed or
+ * have it within; without any, those that begin one slip away. Never two: `hypotension` is not `hypertension`.
+ */
+export function similarWords(typed: string, known: Iterable<string>): string[] {
+  const part = bare(typed);
+  const isLong = part.length >= LETTERS_MIN;
+  const all = [...known].map((word) => ({ word, text: bare(word) }));
+  const within = all.filter(({ text }) => (isLong ? text.includes(part) : text.startsWith(part)));
+  const found = within.length > 0 || !isLong ? within : all.filter(({ text }) => isSlipOf(part, text));
+  return found
+    .map(({ word }) => word)
+    .toSorted((a, b) => a.length - b.length || a.localeCompare(b))
+    .slice(0, SIMILAR_MAX);
+}
+
+const bare = (word: string): string => word.normalize('NFD').replaceAll(/\p{M}/gu, '');
+
+/** Whether the word begins so, but for one letter that is wrong, too much, left out, or swapped with the next. */
+function isSlipOf(part: string, word: string): boolean {
+  let i = 0;
+  while (i < part.length && part[i] === word[i]) i++;
+  const isSwapped = part[i] === word[i + 1] && part[i + 1] === word[i];
+  return (
+    word.startsWith(part.slice(i + 1), i + 1) ||
+    word.startsWith(part.slice(i + 1), i) ||
+    word.startsWith(part.slice(i), i + 1) ||
+    (isSwapped && word.startsWith(part.slice(i + 2), i + 2))
+  );
+}

@@ -1,0 +1,59 @@
+import { wordsOf } from './tokenizer.ts';
+
+/** By which words people look for all records of a kind, though none of these stands in the record itself. */
+const WORDS: Readonly<Record<string, string>> = {
+  AllergyIntolerance: 'allergy allergies حساسية الحساسية',
+  Appointment: 'appointment appointments موعد مواعيد',
+  CarePlan: 'careplan careplans plan plans',
+  Claim: 'claim claims bill bills billing invoice invoices فاتورة فواتير',
+  Communication: 'message messages رسالة رسائل',
+  Condition: 'condition conditions diagnosis diagnoses problem problems تشخيص',
+  Device: 'device devices implant implants جهاز أجهزة',
+  DiagnosticReport: 'report reports finding findings تقرير تقارير',
+  DocumentReference: 'document documents letter letters وثيقة وثائق مستند مستندات',
+  Encounter: 'visit visits encounter encounters زيارة زيارات',
+  ExplanationOfBenefit: 'benefit benefits bill bills billing invoice invoices فاتورة فواتير',
+  Goal: 'goal goals هدف أهداف',
+  ImagingStudy: 'image images imaging scan scans أشعة صورة صور',
+  Immunization:
+    'immunization immunizations immunisation immunisations vaccination vaccinations vaccine vaccines تطعيم تطعيمات لقاح لقاحات',
+  Media: 'image images photo photos picture pictures صورة صور',
+  MedicationAdministration: 'medication medications medicine medicines drug drugs دواء أدوية',
+  MedicationRequest:
+    'prescription prescriptions prescribed medication medications medicine medicines drug drugs دواء أدوية وصفة وصفات',
+  MedicationStatement: 'medication medications medicine medicines drug drugs دواء أدوية',
+  Observation: 'observation observations measurement measurements result results قياس قياسات نتيجة نتائج',
+  Organization: 'organization organizations organisation organisations hospital hospitals مستشفى',
+  Practitioner: 'practitioner practitioners doctor doctors طبيب أطباء',
+  Procedure: 'procedure procedures operation operations surgery surgeries عملية عمليات إجراء إجراءات',
+};
+
+/** And for all values that are flagged so. */
+const FLAGS: Readonly<Record<string, string>> = {
+  abnormal: 'abnormal',
+  critical: 'critical حرج حرجة',
+  high: 'high elevated raised مرتفع مرتفعة',
+  low: 'low منخفض منخفضة',
+};
+
+/** And for measures that records call otherwise, by LOINC. */
+const SIGNS: Readonly<Record<string, string>> = {
+  '85354-9': 'bp ضغط',
+  '8867-4': 'pulse hr نبض النبض',
+  '2708-6': 'spo2 sats',
+  '39156-5': 'bmi',
+  '4548-4': 'hba1c',
+};
+
+const meanings = (label: string, table: Readonly<Record<string, string>>) =>
+  Object.entries(table).flatMap(([name, words]) =>
+    wordsOf(words).map((word) => ({ word, keyword: `${label}:${name.toLowerCase()}` })),
+  );
+
+const KINDS = Map.groupBy(
+  [...meanings('type', WORDS), ...meanings('flag', FLAGS), ...meanings('loinc', SIGNS)],
+  ({ word }) => word,
+);
+
+/** Keywords of the kinds, flags and measures that a word means; empty for most words. */
+export const kindsMeant = (word: string): string[] => (KINDS.get(word) ?? []).map(({ keyword }) => keyword);

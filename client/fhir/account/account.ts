@@ -1,0 +1,238 @@
+import { fromHex, toHex } from '#crypto';
+import { ledgerRefusalOf, mapConcurrently } from '#client/sdk';
+import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
+import type { Resource } from '#client/clinical';
+import { Chart, indexed } from './chart-cache.ts';
+import type { ChartScope, ChartView } from './chart-cache.ts';
+import type { Asker } from '../request-response.ts';
+import { FhirError } from '../fhir-error.ts';
+import type { PatientRegistration } from './patient-registration.ts';
+import { showRecord } from './resource-view.ts';
+import type { Shown } from './resource-view.ts';
+
+/** Opened records that are held in memory, of all patients together: whose nobody asked for the longest go first. */
+const OPENED_MAX = 200_000;
+/** Who somebody is may be as old as this where many are asked about: to look at each anew takes a request each. */
+const PERSON_MS = 5_000;
+const FEW_PATIENTS = 16;
+
+/** Audit lines that are sent for one block: a first search needs hundreds. */
+const LINES_TOGETHER = 32;
+/** How often queued audit lines are sent. */
+const FLUSH_EVERY_MS = 10_000;
+
+/** How long a doctor whose charge of a patient has ended may still be answered. */
+const PATIENTS_MS = 5_000;
+
+/** Whose account it is: a patient, or what there is to say of a professional. */
+export type Holder = Resource & { readonly id: string };
+
+/** Whose records this server serves, and with which keys. */
+export interface Account {
+  /** Undefined for a system. */
+  holder(options: CallOptions): Promise<Holder | undefined>;
+  /** Hex ids. */
+  patients(asker: Asker): Promise<readonly string[]>;
+  /** Records of these patients, by their ids. */
+  views(
+    patients: readonly string[],
+    scope: ChartScope,
+    options: CallOptions,
+  ): Promise<ReadonlyMap<string, ChartView>>;
+  /**
+   * Must resolve before these resources leave the server: it writes their audit lines. An export always gets lines; an
+   * opening does unless the record has one of the last hour.
+   */
+  report(shown: readonly Shown[], action: 'open' | 'export', options: CallOptions): Promise<void>;
+  /** Registers whom a new Patient describes and gives her id (hex); absent where patients do that themselves. */
+  readonly register?: (resource: Resource, place: string, options: CallOptions) => Promise<string>;
+  /** Writes into this patient's record. */
+  clientFor(patient: string): PhrClient;
+  /** What the ledger says of a record, whosever it is. */
+  entryOf(recordId: Uint8Array, options: CallOptions): Promise<RecordFacts | undefined>;
+  /** Those that this patient does not have yet, named so that the ledger takes each once. */
+  unanchored(
+    patient: string,
+    records: readonly UploadRecord[],
+    options: CallOptions,
+  ): Promise<readonly UploadRecord[]>;
+  /** What was written here need not be opened. */
+  remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void;
+  /** Of the newest block. */
+  ledgerTimeMs(options: CallOptions): Promise<number>;
+  close(): Promise<void>;
+}
+
+export interface RecordFacts {
+  readonly patient: Uint8Array;
+  readonly erasedHeight: number | null;
+}
+
+/** One's own record, or those of the patients whom a doctor is in charge of. */
+export class PersonAccount implements Account {
+  readonly #client: PhrClient;
+  readonly #charts = new Map<string, Chart>();
+
+  readonly register?: NonNullable<Account['register']>;
+  readonly #onFailure: (error: unknown) => void;
+  #patients: { readonly ids: readonly string[]; readonly untilMs: number } = { ids: [], untilMs: 0 };
+  readonly #closed = new AbortController();
+  #flushing: Promise<void>;
+  #flushTimer: NodeJS.Timeout | undefined;
+  #holder: Holder | undefined;
+
+  constructor(client: PhrClient, onFailure: (error: unknown) => void, registration?: PatientRegistration) {
+    this.#client = client;
+    this.#onFailure = onFailure;
+    this.#flushing = this.#flushQueued();
+    if (registration !== undefined)
+      this.register = async (...args) => {
+        const id = await registration.register(...args);
+        this.#patients = { ids: [], untilMs: 0 };
+        return id;
+      };
+  }
+
+  async holder(options: CallOptions): Promise<Holder | undefined> {
+    if (this.#holder !== undefined) return this.#holder;
+    const { keys, people, profiles } = this.#client;
+    const [id, person] = [toHex(keys.id), await people.find(keys.id, options)];
+    if (person === undefined) return undefined;
+    const profile = person.role === 'patient' ? undefined : await profiles.of(person, options);
+    this.#holder = {
+      resourceType: person.role === 'patient' ? 'Patient' : 'Practitioner',
+      id,
+      identifier: [{ system: 'urn:phr-mesh:person', value: id }],
+      ...(profile === undefined ? {} : { name: [{ family: profile.family, given: [profile.given] }] }),
+    };
+    return this.#holder;
+  }
+
+  /** Hex ids, as the ledger said a moment ago. */
+  async patients(asker: Asker): Promise<readonly string[]> {
+    if (performance.now() >= this.#patients.untilMs) {
+      const ids = await this.#patientsNow(asker);
+      this.#patients = { ids, untilMs: performance.now() + PATIENTS_MS };
+    }
+    const { ids } = this.#patients;
+    const { patient } = asker.access;
+    return patient === undefined ? ids : ids.filter((id) => id === patient);
+  }
+
+  async #patientsNow(options: CallOptions): Promise<string[]> {
+    const { care, keys, people } = this.#client;
+    const myself = await people.find(keys.id, options);
+    if (myself?.role === 'patient') return [toHex(keys.id)];
+    const assigned = await care.patients(keys.id, options);
+    return assigned.flatMap(({ patient, status, hasKeys }) =>
+      status === 'active' && hasKeys ? [toHex(patient)] : [],
+    );
+  }
+
+  async views(
+    patients: readonly string[],
+    scope: ChartScope,
+    options: CallOptions,
+  ): Promise<ReadonlyMap<string, ChartView>> {
+    const ageMs = scope === 'person' && patients.length > FEW_PATIENTS ? PERSON_MS : 0;
+    const batched = { ...options, together: LINES_TOGETHER };
+    const viewOf = async (patient: string): Promise<readonly [string, ChartView]> => {
+      try {
+        return [patient, await this.#chart(patient).view(scope, batched, ageMs)];
+      } catch (error) {
+        if (patients.length === 1 || ledgerRefusalOf(error) === undefined) throw unreported(error);
+        // One patient whose audit line is refused must not close the records of the others.
+        return [patient, { ...indexed(showRecord(patient, [], Date.now())), height: 0, isComplete: false }];
+      }
+    };
+    // Each of these small views waits for a block, so many go side by side.
+    return new Map(await mapConcurrently(patients, viewOf, scope === 'person' ? LINES_TOGETHER : undefined));
+  }
+
+  async report(shown: readonly Shown[], action: 'open' | 'export', options: CallOptions): Promise<void> {
+    const { keys, records } = this.#client;
+    const batched = { ...options, together: LINES_TOGETHER };
+    const reportOne = async ([name, some]: [string, Shown[]]): Promise<void> => {
+      const ids = some.flatMap(({ kept }) => kept.versions.flatMap(({ recordId }) => recordId ?? []));
+      if (ids.length === 0 || name === toHex(keys.id)) return;
+      const patient = fromHex(name);
+      if (action === 'export') return await records.report(patient, ids.map(fromHex), action, batched);
+      await records.reopened(
+        ids.map((id) => ({ patient, recordId: fromHex(id) })),
+        batched,
+      );
+    };
+    await Promise.all([...Map.groupBy(shown, ({ patient }) => patient)].map(reportOne)).catch(
+      (error: unknown) => {
+        throw unreported(error);
+      },
+    );
+  }
+
+  clientFor(): PhrClient {
+    return this.#client;
+  }
+
+  async entryOf(recordId: Uint8Array, options: CallOptions): Promise<RecordFacts | undefined> {
+    return (await this.#client.records.anchored([recordId], options))[0];
+  }
+
+  async ledgerTimeMs(options: CallOptions): Promise<number> {
+    return (await this.#client.head(options)).time;
+  }
+
+  async unanchored(
+    patient: string,
+    records: readonly UploadRecord[],
+    options: CallOptions,
+  ): Promise<readonly UploadRecord[]> {
+    const init = { patient: fromHex(patient), records };
+    return (await this.#client.records.withoutAnchored(init, options)).fresh;
+  }
+
+  remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void {
+    if (bytes !== undefined) this.#chart(patient).remember(recordId, bytes);
+  }
+
+  /** Audit lines that are still queued are sent after the next start. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    clearTimeout(this.#flushTimer);
+    await this.#flushing;
+  }
+
+  /** Sends the audit lines that were queued while the network could not commit, by this process or an earlier one. */
+  async #flushQueued(): Promise<void> {
+    const { signal } = this.#closed;
+    try {
+      await this.#client.records.flushReports({ signal, together: LINES_TOGETHER });
+    } catch (error) {
+      if (!signal.aborted) this.#onFailure(error);
+    }
+    if (signal.aborted) return;
+    this.#flushTimer = setTimeout(() => {
+      this.#flushing = this.#flushQueued();
+    }, FLUSH_EVERY_MS).unref();
+  }
+
+  #chart(patient: string): Chart {
+    const chart = this.#charts.get(patient) ?? new Chart(this.#client, fromHex(patient));
+    this.#charts.delete(patient);
+    this.#charts.set(patient, chart);
+    let opened = [...this.#charts.values()].reduce((sum, { size }) => sum + size, 0);
+    for (const [name, { size }] of this.#charts) {
+      if (opened <= OPENED_MAX || name === patient) break;
+      this.#charts.delete(name);
+      opened -= size;
+    }
+    return chart;
+  }
+}
+
+/** Reading submits nothing but audit lines, so a refusal by the ledger is about one of them. */
+function unreported(error: unknown): unknown {
+  const refusal = ledgerRefusalOf(error);
+  if (refusal === undefined) return error;
+  const diagnostics = `this record is not served, because the ledger refuses its audit line (${refusal})`;
+  return new FhirError(403, { code: 'forbidden', diagnostics });
+}

@@ -1,0 +1,192 @@
+import { fromHex, toHex } from '#crypto';
+import { CATEGORIES, exportEntriesOf, isObject, textOf } from '#client/clinical';
+import type { Resource } from '#client/clinical';
+import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
+import { parseExact } from '../format/exact-json.ts';
+import { showRecord } from './resource-view.ts';
+import type { KeptResource, Shown } from './resource-view.ts';
+
+interface Indexed {
+  readonly all: readonly Shown[];
+  /** With those that were deleted. */
+  readonly byKey: ReadonlyMap<string, Shown>;
+  readonly byType: ReadonlyMap<string, readonly Shown[]>;
+  /** By the id that a resource had where it came from, as `Type/id`. */
+  readonly byOwnKey: ReadonlyMap<string, Shown>;
+}
+
+/** What a record holds at one height of the ledger. */
+export interface ChartView extends Indexed {
+  /** Everything anchored up to this block was looked through. */
+  readonly height: number;
+  /** Proven: nothing can have been left out. */
+  readonly isComplete: boolean;
+  /** Some records are sealed under keys that this account lacks, so waiting does not make the view complete. */
+  readonly lacksKeys?: boolean;
+}
+
+/** Who somebody is stands in one category; a list of patients opens no more than that. */
+const SCOPES = { person: ['demographics'], all: CATEGORIES } as const;
+export type ChartScope = keyof typeof SCOPES;
+
+/** Opened together, so that a long record is not in memory twice. */
+const OPENED_TOGETHER = 512;
+/** How long a patient's erasure may take to reach what is in memory here. */
+const ERASED_CHECK_MS = 60_000;
+
+interface Known {
+  readonly view: ChartView;
+  /** Of the search that it was made from. */
+  readonly mark: string;
+  /** When it was true. */
+  readonly atMs: number;
+}
+
+/**
+ * One patient's record in the memory of this process, followed by its proven log: every question looks for what is new,
+ * and only that is fetched and opened.
+ */
+export class Chart {
+  readonly #client: PhrClient;
+  readonly #patient: Uint8Array;
+  readonly #opened = new Map<string, readonly Resource[]>();
+  readonly #known = new Map<ChartScope, Known>();
+  #refreshed: Promise<unknown> = Promise.resolve();
+  #checkedMs: number;
+  /** Here, so far. */
+  #writes = 0;
+
+  constructor(client: PhrClient, patient: Uint8Array) {
+    this.#client = client;
+    this.#patient = patient;
+    this.#checkedMs = Date.now();
+  }
+
+  /** Records that are held here. */
+  get size(): number {
+    return this.#opened.size;
+  }
+
+  /** What is there now, or was so long ago at most. @throws ClientError */
+  view(scope: ChartScope, options: CallOptions, ageMs = 0): Promise<ChartView> {
+    const known = this.#known.get(scope);
+    if (known !== undefined && performance.now() - known.atMs < ageMs) return Promise.resolve(known.view);
+    const mine = this.#refreshed.then(() => this.#refresh(scope, options));
+    this.#refreshed = mine.catch(() => undefined);
+    return mine;
+  }
+
+  /** What this process wrote itself. */
+  remember(recordId: Uint8Array, bytes: Uint8Array): void {
+    const resource = resourceIn(bytes);
+    if (resource !== undefined) this.#opened.set(toHex(recordId), [resource]);
+    this.#known.clear();
+    this.#writes += 1;
+  }
+
+  async #refresh(scope: ChartScope, options: CallOptions): Promise<ChartView> {
+    const [startMs, writes] = [performance.now(), this.#writes];
+    await this.#forgetErased(options);
+    const wanted = { patient: this.#patient, categories: SCOPES[scope], keywords: '*' };
+    const { hits, height, complete, gap } = await this.#client.records.search(wanted, options);
+    const newest = hits.reduce((max, hit) => Math.max(max, hit.height), 0);
+    const mark = `${hits.length}/${newest}/${complete}`;
+    // What was looked for while something was written may be without it.
+    const seenMs = (): number => (writes === this.#writes ? startMs : Number.NEGATIVE_INFINITY);
+    const known = this.#known.get(scope);
+    if (known?.mark === mark) {
+      this.#known.set(scope, { ...known, atMs: seenMs() });
+      return { ...known.view, height };
+    }
+    const fresh = hits.filter(({ recordId }) => !this.#opened.has(toHex(recordId)));
+    for (let i = 0; i < fresh.length; i += OPENED_TOGETHER) {
+      const part = await this.#client.records.openAll(fresh.slice(i, i + OPENED_TOGETHER), options);
+      for (const record of part) this.#opened.set(toHex(record.hit.recordId), resourcesOf(record));
+    }
+    const kept = keptIn(hits, this.#opened);
+    const all = showRecord(toHex(this.#patient), kept, Date.now());
+    const view = { ...indexed(all), height, isComplete: complete, lacksKeys: gap !== undefined };
+    this.#known.set(scope, { view, mark, atMs: seenMs() });
+    return view;
+  }
+
+  /** A search finds an erased record until somebody tries to open it; here it was opened before. */
+  async #forgetErased(options: CallOptions): Promise<void> {
+    if (Date.now() - this.#checkedMs < ERASED_CHECK_MS) return;
+    const ids = [...this.#opened.keys()];
+    const there = await this.#client.records.anchored(ids.map(fromHex), options);
+    for (const [i, id] of ids.entries()) {
+      if (there[i]?.erasedHeight === null) continue;
+      this.#opened.delete(id);
+      this.#known.clear();
+    }
+    this.#checkedMs = Date.now();
+  }
+}
+
+export function indexed(whole: readonly Shown[]): Indexed {
+  const all = whole.filter(({ isDeleted }) => !isDeleted);
+  return {
+    all,
+    byKey: new Map(whole.map((shown) => [shown.key, shown])),
+    byOwnKey: new Map(whole.flatMap((shown) => ownKeysOf(shown).map((key) => [key, shown] as const))),
+    byType: Map.groupBy(all, ({ resource }) => resource.resourceType),
+  };
+}
+
+/** As if the record held nothing else: no answer, condition or reference leads to the rest. */
+export function viewWithin(view: ChartView, isSeen: (type: string) => boolean): ChartView {
+  if ([...view.byType.keys()].every(isSeen)) return view;
+  const seen = [...view.byKey.values()].filter(({ resource }) => isSeen(resource.resourceType));
+  return { ...view, ...indexed(seen) };
+}
+
+const ownKeysOf = ({ kept }: Shown): string[] =>
+  kept.versions.map(({ resource: { resourceType, id } }) => `${resourceType}/${textOf(id) ?? ''}`);
+
+function resourcesOf(record: OpenedRecord): Resource[] {
+  return exportEntriesOf(record).flatMap(({ bytes }) => resourceIn(bytes) ?? []);
+}
+
+/** Undefined for what calls itself FHIR and is none: it must not close a whole record. */
+export function resourceIn(bytes: Uint8Array): Resource | undefined {
+  try {
+    const value = parseExact(new TextDecoder().decode(bytes));
+    return isObject(value) && typeof value['resourceType'] === 'string' ? (value as Resource) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The resources behind these hits: records that replace one another are versions of one resource. */
+function keptIn(hits: readonly Hit[], opened: ReadonlyMap<string, readonly Resource[]>): KeptResource[] {
+  const byId = new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
+  const versionsOf = (last: Hit): Hit[] => {
+    const versions = [last];
+    for (let hit: Hit | undefined = last; hit?.previous;) {
+      hit = byId.get(toHex(hit.previous));
+      if (hit === undefined || versions.includes(hit)) break;
+      versions.unshift(hit);
+    }
+    return versions;
+  };
+  const heads = hits.filter(({ amendedBy }) => amendedBy === null || !byId.has(toHex(amendedBy)));
+  return heads.flatMap((head) => {
+    const versions = versionsOf(head).flatMap((hit) => {
+      const { recordId, timeMs } = hit;
+      const resources = opened.get(toHex(recordId));
+      return resources === undefined ? [] : [{ id: toHex(recordId), resources, timeMs, hit }];
+    });
+    const [first, last] = [versions[0], versions.at(-1)];
+    if (first === undefined || last === undefined) return [];
+    // A document that is no FHIR comes as its description and its bytes.
+    return last.resources.map((_, part) => ({
+      id: first.id,
+      versions: versions.flatMap(({ id: recordId, resources, timeMs, hit }) => {
+        const resource = resources[part];
+        if (resource === undefined) return [];
+        return [{ resource, timeMs, recordId, ...(resources.length === 1 ? { hit } : {}) }];
+      }),
+    }));
+  });
+}

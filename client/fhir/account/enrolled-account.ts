@@ -1,0 +1,132 @@
+import { DOMAIN, prf, recordIdOf, sha256, toHex } from '#crypto';
+import type { CallOptions, PhrClient, UploadRecord } from '#client/sdk';
+import type { Account, RecordFacts } from './account.ts';
+import { indexed, resourceIn } from './chart-cache.ts';
+import type { ChartView } from './chart-cache.ts';
+import type { Asker } from '../request-response.ts';
+import { showRecord } from './resource-view.ts';
+import type { KeptResource } from './resource-view.ts';
+
+/** Written here and remembered for each patient, so that the same sent again soon asks the ledger nothing. */
+const REMEMBERED_MAX = 2_000;
+
+/** A patient who has given a system writer kits. */
+export interface Enrolment {
+  /** What the hospital calls her by. */
+  readonly number: string;
+  readonly patient: Uint8Array;
+  /** Of the keys that she enrolled. */
+  readonly client: PhrClient;
+}
+
+/** What such a system may do: its keys open nothing. */
+export const ENROLLED_SCOPES = 'system/*.c';
+
+/**
+ * An account that writes for many patients and can read of none: what it knows of a record is what it wrote itself. Each
+ * patient enrolled it with keys of its own.
+ */
+export class EnrolledAccount implements Account {
+  readonly #enrolments: ReadonlyMap<string, Enrolment>;
+  readonly #numberSystem: string | undefined;
+  readonly #written = new Map<string, Map<string, KeptResource>>();
+
+  /** @param numberSystem of the identifiers that the numbers are values of */
+  constructor(enrolments: readonly Enrolment[], numberSystem?: string) {
+    this.#enrolments = new Map(enrolments.map((one) => [toHex(one.patient), one]));
+    this.#numberSystem = numberSystem;
+  }
+
+  holder(): Promise<undefined> {
+    return Promise.resolve(undefined);
+  }
+
+  patients({ access }: Asker): Promise<readonly string[]> {
+    const ids = [...this.#enrolments.keys()];
+    return Promise.resolve(access.patient === undefined ? ids : ids.filter((id) => id === access.patient));
+  }
+
+  clientFor(patient: string): PhrClient {
+    const enrolment = this.#enrolments.get(patient);
+    if (enrolment === undefined) throw new Error('a patient who is not enrolled');
+    return enrolment.client;
+  }
+
+  views(patients: readonly string[]): Promise<ReadonlyMap<string, ChartView>> {
+    const views = patients.map((patient) => {
+      const { number: value = '' } = this.#enrolments.get(patient) ?? {};
+      const system = this.#numberSystem;
+      const identifier = [system === undefined ? { value } : { system, value }];
+      const person = { resourceType: 'Patient', id: patient, identifier };
+      const kept = [
+        { id: patient, versions: [{ resource: person, timeMs: 0 }] },
+        ...(this.#written.get(patient)?.values() ?? []),
+      ];
+      const view = { ...indexed(showRecord(patient, kept, Date.now())), height: 0, isComplete: false };
+      return [patient, view] as const;
+    });
+    return Promise.resolve(new Map(views));
+  }
+
+  async entryOf(recordId: Uint8Array, options: CallOptions): Promise<RecordFacts | undefined> {
+    return (await this.#anyClient.records.anchored([recordId], options))[0];
+  }
+
+  async ledgerTimeMs(options: CallOptions): Promise<number> {
+    return (await this.#anyClient.head(options)).time;
+  }
+
+  /** For what is asked about nobody. */
+  get #anyClient(): PhrClient {
+    const [enrolment] = this.#enrolments.values();
+    if (enrolment === undefined) throw new Error('an account without a patient');
+    return enrolment.client;
+  }
+
+  /** An id is made of what is written, so the ledger says whether it is there; nothing has to be opened. */
+  async unanchored(
+    patient: string,
+    records: readonly UploadRecord[],
+    options: CallOptions,
+  ): Promise<UploadRecord[]> {
+    const client = this.clientFor(patient);
+    const { id, root } = client.keys;
+    const { patient: owner } = this.#enrolments.get(patient) ?? { patient: id };
+    const all = records.map((record) => {
+      const nonce = prf(DOMAIN.contentId, root, sha256(record.resource));
+      return { record: { ...record, nonce }, recordId: recordIdOf(owner, id, nonce) };
+    });
+    // The same twice in one request is one record.
+    const named = [...new Map(all.map((one) => [toHex(one.recordId), one])).values()];
+    const found = await client.records.anchored(
+      named.map(({ recordId }) => recordId),
+      options,
+    );
+    return named.flatMap(({ record, recordId }, i) => {
+      const entry = found[i];
+      if (entry === undefined) return record;
+      if (entry.erasedHeight === null) this.remember(patient, recordId, record.resource);
+      return [];
+    });
+  }
+
+  remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void {
+    const resource = bytes && resourceIn(bytes);
+    if (resource === undefined) return;
+    const written = this.#written.get(patient) ?? new Map<string, KeptResource>();
+    this.#written.set(patient, written);
+    const id = toHex(recordId);
+    written.set(id, { id, versions: [{ resource, timeMs: Date.now() }] });
+    const [oldest] = written.keys();
+    if (written.size > REMEMBERED_MAX && oldest !== undefined) written.delete(oldest);
+  }
+
+  /** This account opens nothing: all that it shows, it wrote itself. */
+  report(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+}

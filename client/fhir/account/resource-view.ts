@@ -1,0 +1,162 @@
+import { isObject, isSamePerson, objectsOf, recordContextOf, textOf } from '#client/clinical';
+import type { JsonObject, RecordContext, Resource } from '#client/clinical';
+import type { Hit } from '#client/sdk';
+import { withReferences } from '../format/exact-json.ts';
+import { chosenIdOf, isDeleted } from '../write/meta-tags.ts';
+
+/** One version of a resource, as it was kept. */
+export interface KeptVersion {
+  readonly resource: Resource;
+  /** When it was anchored. */
+  readonly timeMs: number;
+  /** Hex id of the record that holds it; absent for what this server made up. */
+  readonly recordId?: string;
+  /** What a newer version replaces; absent for what is no record of its own. */
+  readonly hit?: Hit;
+}
+
+/** A resource of a record with all its versions, the oldest first. */
+export interface KeptResource {
+  /** Id of its first record: stays when the resource changes. */
+  readonly id: string;
+  readonly versions: readonly KeptVersion[];
+}
+
+/** A resource as callers see it: with the server's id, version and references. */
+export interface Shown {
+  /** `Type/id`. */
+  readonly key: string;
+  readonly resource: Resource;
+  /** Hex id of the account whose record it is of. */
+  readonly patient: string;
+  readonly createdMs: number;
+  readonly updatedMs: number;
+  /** It is there no more, but its id and its past are. */
+  readonly isDeleted: boolean;
+  readonly kept: KeptResource;
+}
+
+type Refer = (reference: string) => string;
+
+/**
+ * A record as one server would have it. Its resources came from many systems with ids of their own: here each has one id,
+ * and what refers to another by an old id, as `urn:uuid:` or by an identifier refers to the id that it has here.
+ * Whose record it is says the account: `Patient/<account>` is the patient, whatever her numbers elsewhere.
+ */
+export function showRecord(patient: string, all: readonly KeptResource[], nowMs: number): Shown[] {
+  const newest = all.map((kept) => [kept, newestOf(kept).resource] as const);
+  const context = recordContextOf(
+    newest.map(([, resource]) => resource),
+    { nowMs },
+  );
+  const standing = newest.filter(([, resource]) => !context.isSuperseded(resource));
+  const self = `Patient/${patient}`;
+  const keys = keysOf(standing, self, context);
+  const refer = referencesIn(standing, keys, self, context);
+  const shown = standing.flatMap(([kept, resource]) => {
+    const key = keys.get(kept) ?? '';
+    // Several hospitals wrote down who she is: the newest word of it stands for all.
+    return key === self && resource !== context.patient ? [] : [showOne(patient, key, kept, refer)];
+  });
+  return shown.some(({ key }) => key === self) ? shown : [unnamed(patient), ...shown];
+}
+
+const newestOf = ({ versions }: KeptResource): KeptVersion => {
+  const newest = versions.at(-1);
+  if (newest === undefined) throw new Error('a resource without a version');
+  return newest;
+};
+
+type Standing = readonly (readonly [KeptResource, Resource])[];
+
+function keysOf(standing: Standing, self: string, { patient }: RecordContext): Map<KeptResource, string> {
+  const chosen = new Map<string, KeptResource>();
+  for (const [kept, resource] of standing) {
+    const key = `${resource.resourceType}/${chosenIdOf(resource) ?? kept.id}`;
+    const other = chosen.get(key);
+    // Two programs chose the same at the same time: it stays with the first.
+    if (other === undefined || createdMs(kept) < createdMs(other)) chosen.set(key, kept);
+  }
+  const keys = new Map([...chosen].map(([key, kept]) => [kept, key]));
+  return new Map(
+    standing.map(([kept, resource]) => {
+      const { resourceType: type } = resource;
+      const isSelf = type === 'Patient' && patient !== null && isSamePerson(resource, patient);
+      return [kept, isSelf ? self : (keys.get(kept) ?? `${type}/${kept.id}`)];
+    }),
+  );
+}
+
+const createdMs = ({ versions }: KeptResource): number => versions[0]?.timeMs ?? 0;
+
+/** By whatever name the record calls its resources. */
+function referencesIn(
+  standing: Standing,
+  keys: ReadonlyMap<KeptResource, string>,
+  self: string,
+  context: RecordContext,
+): Refer {
+  const names = new Map<string, string>();
+  for (const [kept, resource] of standing) {
+    const key = keys.get(kept) ?? '';
+    const { resourceType: type } = resource;
+    names.set(`${type}/${kept.id}`, key);
+    for (const { system, value } of objectsOf(resource['identifier']))
+      names.set(`${type}?identifier=${textOf(system) ?? ''}|${textOf(value) ?? ''}`, key);
+    const own = textOf(resource['id']);
+    if (own === undefined) continue;
+    names.set(`${type}/${own}`, key);
+    names.set(`urn:uuid:${own}`, key);
+  }
+  return (reference) => {
+    const plain = reference.replace(/\/_history\/[^/]+$/, '');
+    const known = names.get(plain);
+    if (known !== undefined) return known;
+    return plain.startsWith('Patient/') && !context.isSomebodyElse(plain) ? self : reference;
+  };
+}
+
+/** A version as callers see it. */
+export function showVersion(
+  { key, kept, resource }: Pick<Shown, 'key' | 'kept' | 'resource'>,
+  version: number,
+): Resource | undefined {
+  const one = kept.versions[version - 1];
+  if (one === undefined) return undefined;
+  if (version === kept.versions.length) return resource;
+  return dressed(one, key, version, (reference) => reference);
+}
+
+function showOne(patient: string, key: string, kept: KeptResource, refer: Refer): Shown {
+  const newest = newestOf(kept);
+  return {
+    key,
+    resource: dressed(newest, key, kept.versions.length, refer),
+    patient,
+    createdMs: createdMs(kept),
+    updatedMs: newest.timeMs,
+    isDeleted: isDeleted(newest.resource),
+    kept,
+  };
+}
+
+function dressed({ resource, timeMs }: KeptVersion, key: string, version: number, refer: Refer): Resource {
+  const { resourceType, id: _, meta, ...rest } = resource;
+  const lastUpdated = new Date(timeMs).toISOString();
+  return {
+    resourceType,
+    id: key.slice(resourceType.length + 1),
+    meta: { ...(isObject(meta) ? meta : {}), versionId: String(version), lastUpdated },
+    ...(withReferences(rest, refer) as JsonObject),
+  };
+}
+
+/** Whose record says nothing of who she is. */
+function unnamed(patient: string): Shown {
+  const resource = {
+    resourceType: 'Patient',
+    identifier: [{ system: 'urn:phr-mesh:person', value: patient }],
+  };
+  const kept = { id: patient, versions: [{ resource, timeMs: 0 }] };
+  return showOne(patient, `Patient/${patient}`, kept, (reference) => reference);
+}

@@ -1,0 +1,95 @@
+import { FhirError } from '../fhir-error.ts';
+
+/** What a scope can allow, by its letter: create, read, update, delete, search. */
+export type Interaction = 'c' | 'r' | 'u' | 'd' | 's';
+
+interface Scope {
+  readonly level: string;
+  readonly type: string;
+  readonly letters: readonly string[];
+}
+
+const SCOPE = /^(patient|user|system)\/(\*|[A-Z][A-Za-z]{1,63})\.(\*|read|write|(?=[cruds])c?r?u?d?s?)$/;
+/** How the first version of SMART says it. */
+const WORDS: Readonly<Record<string, string>> = { read: 'rs', write: 'cud', '*': 'cruds' };
+
+function scopeOf(text: string): Scope | undefined {
+  const [whole, level = '', type = '', letters = ''] = SCOPE.exec(text) ?? [];
+  return whole === undefined ? undefined : { level, type, letters: (WORDS[letters] ?? letters).split('') };
+}
+
+const covers = (wide: Scope, narrow: Scope): boolean =>
+  wide.level === narrow.level &&
+  (wide.type === '*' || wide.type === narrow.type) &&
+  narrow.letters.every((letter) => wide.letters.includes(letter));
+
+/** Of the scopes asked for, those at these levels that are understood, and within `most` where it is given. */
+export function grantedScopes(asked: string, levels: readonly string[], most?: string): readonly string[] {
+  const within = most?.split(' ').flatMap((text) => scopeOf(text) ?? []);
+  return [...new Set(asked.split(/\s+/))].filter((text) => {
+    const scope = scopeOf(text);
+    if (scope === undefined || !levels.includes(scope.level)) return false;
+    return within?.some((wide) => covers(wide, scope)) ?? true;
+  });
+}
+
+/** Who presented a token. Subscriptions belong to a principal and stop with it. */
+export interface Principal {
+  /** The holder of the server's own token, a registered system, or an app that a person approved. */
+  readonly kind: 'owner' | 'system' | 'app';
+  /** A hash of the server's token, a `client_id`, or the id of one approval. */
+  readonly id: string;
+  /** When an app's approval ends. */
+  readonly endMs?: number | undefined;
+}
+
+/** No `client_id` is empty, so this matches no registered system. */
+export const NOBODY: Principal = { kind: 'system', id: '' };
+
+/** What one caller may do: https://hl7.org/fhir/smart-app-launch/scopes-and-launch-context.html */
+export class Access {
+  /** Everything that the account may do. */
+  static readonly whole = new Access('system/*.cruds');
+  static readonly none = new Access('');
+
+  /** The only patient who exists for this caller. */
+  readonly patient: string | undefined;
+  readonly scopes: string;
+  readonly principal: Principal;
+  readonly #scopes: readonly Scope[];
+  readonly #most: Access | undefined;
+
+  constructor(scopes: string, patient?: string, principal = NOBODY, most?: Access) {
+    this.scopes = scopes;
+    this.#scopes = scopes.split(' ').flatMap((text) => scopeOf(text) ?? []);
+    this.patient = patient;
+    this.principal = principal;
+    this.#most = most;
+  }
+
+  /** An app that asked who let it in. */
+  get knowsUser(): boolean {
+    return this.scopes.split(' ').includes('fhirUser');
+  }
+
+  /** As far as `most` allows it too. */
+  within(most: Access): Access {
+    return new Access(this.scopes, this.patient, this.principal, most);
+  }
+
+  /** @param type `*` for all of them */
+  allows(type: string, interaction: Interaction): boolean {
+    const isHere = this.#scopes.some(
+      (scope) => (scope.type === '*' || scope.type === type) && scope.letters.includes(interaction),
+    );
+    return isHere && (this.#most?.allows(type, interaction) ?? true);
+  }
+
+  /** @throws FhirError 403 that names the scope */
+  require(type: string, ...interactions: readonly Interaction[]): void {
+    const missing = interactions.filter((one) => !this.allows(type, one));
+    if (missing.length === 0) return;
+    const diagnostics = `this token does not have the scope ${type}.${missing.join('')}`;
+    throw new FhirError(403, { code: 'forbidden', diagnostics });
+  }
+}

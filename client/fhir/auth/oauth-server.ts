@@ -1,0 +1,390 @@
+import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
+import { isLoopback } from '#client/sdk';
+import { Access, grantedScopes } from './access.ts';
+import type { Principal } from './access.ts';
+import { approvalPage, PAGE_HEADERS, refusalPage } from './approval-page.ts';
+import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+import { IDENTITY_ALGORITHM, IdentityTokens } from './id-tokens.ts';
+import { ALGORITHMS, RegisteredClients } from './registered-clients.ts';
+import type { RegisteredClient } from './registered-clients.ts';
+import { Tokens } from './token-store.ts';
+
+const SYSTEM_TOKEN_MS = 5 * 60_000;
+const APP_TOKEN_MS = 60 * 60_000;
+const CODE_MS = 60_000;
+const APPROVAL_MS = 10 * 60_000;
+/** A working day: the life of one refresh token, and of an approval with `online_access`. */
+const RENEWAL_MS = 12 * 60 * 60_000;
+/** The life of an approval with `offline_access`. */
+const OFFLINE_MS = 30 * 24 * 60 * 60_000;
+const ASSERTION_TYPE = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer';
+const [AUTHORIZE, TOKEN] = ['auth/authorize', 'auth/token'] as const;
+const KEYS = 'auth/keys';
+/** One document serves both: what SMART and what OpenID Connect ask of it have the same names. */
+const CONFIGURATIONS = ['.well-known/smart-configuration', '.well-known/openid-configuration'];
+/** What apps may know besides records: the patient, who let them in, and that they may come again. */
+const CONTEXTS = ['openid', 'fhirUser', 'profile', 'launch/patient', 'offline_access', 'online_access'];
+
+/** What somebody let an app do. */
+interface Approved {
+  readonly clientId: string;
+  readonly scopes: readonly string[];
+  readonly patient: string | undefined;
+  readonly nonce?: string | undefined;
+  /** Shared by all tokens of this approval; renewing never moves its end. */
+  readonly principal: Principal & { readonly endMs: number };
+}
+interface Code extends Approved {
+  readonly redirectUri: string;
+  readonly challenge: string;
+}
+
+export interface SignInInit {
+  readonly clients: readonly RegisteredClient[];
+  /** Where callers reach the server, when that is not where it listens. */
+  readonly url: string | undefined;
+  /** The server's own token. */
+  readonly token: string;
+  /** Among whom the person chooses the one whom an app is about. */
+  patients(request: FhirRequest): Promise<readonly { readonly id: string; readonly name: string }[]>;
+  /** Who lets apps in: the holder of the account. */
+  holder(request: FhirRequest): Promise<{ readonly resourceType: string; readonly id: string } | undefined>;
+}
+
+/** An answer of OAuth 2.0 (RFC 6749, 5.2) in place of a token. */
+class OAuthError extends Error {
+  readonly code: string;
+
+  constructor(code: string, description: string) {
+    super(description);
+    this.code = code;
+  }
+}
+
+const jsonOf = (status: number, value: object): FhirAnswer => ({
+  status,
+  headers: { pragma: 'no-cache' },
+  text: { mediaType: 'application/json', content: JSON.stringify(value) },
+});
+
+const isHere = (address: string): boolean => isLoopback(URL.parse(address) ?? { hostname: '' });
+const withoutSlash = (address: string): string => address.replace(/\/+$/, '');
+
+/**
+ * How programs get tokens of their own, short-lived and with less than all rights: systems by their keys (SMART Backend
+ * Services), apps by a person who lets them in (SMART App Launch, standalone, with PKCE).
+ */
+export class SignIn {
+  readonly #init: SignInInit;
+  readonly #clients: RegisteredClients;
+  readonly #systems = new Tokens<Access>(SYSTEM_TOKEN_MS);
+  readonly #apps = new Tokens<Access>(APP_TOKEN_MS);
+  readonly #codes = new Tokens<Code>(CODE_MS);
+  readonly #approvals = new Tokens<string>(APPROVAL_MS);
+  readonly #renewals = new Tokens<Approved>(RENEWAL_MS);
+  readonly #identities = new IdentityTokens();
+  /** Prefix of the ids of approvals, which end with this process. */
+  readonly #runId = randomUUID();
+  /** The access of whoever has the server's own token. */
+  readonly owner: Access;
+
+  constructor(init: SignInInit) {
+    this.#init = init;
+    this.#clients = new RegisteredClients(init.clients);
+    const id = createHash('sha256').update(`phr-fhir-owner ${init.token}`).digest('hex');
+    this.owner = new Access(Access.whole.scopes, undefined, { kind: 'owner', id });
+  }
+
+  static isPublic({ path }: Pick<FhirRequest, 'path'>): boolean {
+    return path === AUTHORIZE || path === TOKEN || path === KEYS || CONFIGURATIONS.includes(path);
+  }
+
+  accessOf(token: string): Access | undefined {
+    return this.#isOwnToken(token) ? this.owner : (this.#systems.find(token) ?? this.#apps.find(token));
+  }
+
+  /** What is left today of access that was granted earlier; undefined when its principal is gone. */
+  remaining(granted: Access): Access | undefined {
+    const { kind, id, endMs = 0 } = granted.principal;
+    if (kind === 'owner') return id === this.owner.principal.id ? granted : undefined;
+    if (kind === 'app') return id.startsWith(this.#runId) && Date.now() < endMs ? granted : undefined;
+    const client = this.#clients.find(id);
+    if (client === undefined || !RegisteredClients.isConfidential(client)) return undefined;
+    return granted.within(new Access(grantedScopes(client.scope, ['system']).join(' ')));
+  }
+
+  #isOwnToken(token: string): boolean {
+    const given = Buffer.from(token);
+    const wanted = Buffer.from(this.#init.token);
+    return given.length === wanted.length && timingSafeEqual(given, wanted);
+  }
+
+  /** For the paths that `isPublic` names. */
+  async answer(request: FhirRequest): Promise<FhirAnswer> {
+    const { path, method } = request;
+    if (CONFIGURATIONS.includes(path)) return jsonOf(200, configurationOf(request));
+    if (path === KEYS) return jsonOf(200, await this.#identities.keySet());
+    if (path === AUTHORIZE) return await this.#authorize(request);
+    if (method !== 'POST') return jsonOf(405, { error: 'invalid_request' });
+    try {
+      return await this.#token(request, new URLSearchParams(new TextDecoder().decode(request.body)));
+    } catch (error) {
+      if (!(error instanceof OAuthError)) throw error;
+      const { code, message } = error;
+      return jsonOf(code === 'invalid_client' ? 401 : 400, { error: code, error_description: message });
+    }
+  }
+
+  async #token(request: FhirRequest, form: URLSearchParams): Promise<FhirAnswer> {
+    const asked = form.get('grant_type');
+    const client = await this.#clientIn(request, form);
+    if (asked === 'client_credentials') {
+      if (client === undefined || !RegisteredClients.isConfidential(client))
+        throw new OAuthError('invalid_client', 'a system signs in with client_assertion or its secret');
+      const scopes = grantedScopes(form.get('scope') ?? '', ['system'], client.scope);
+      if (scopes.length === 0) throw new OAuthError('invalid_scope', 'none of this was registered');
+      const scope = scopes.join(' ');
+      const access = new Access(scope, undefined, { kind: 'system', id: client.client_id });
+      return tokenAnswer({ access_token: this.#systems.issue(access), scope }, SYSTEM_TOKEN_MS);
+    }
+    if (asked !== 'authorization_code' && asked !== 'refresh_token')
+      throw new OAuthError('unsupported_grant_type', 'see grant_types_supported');
+    const isRenewal = asked === 'refresh_token';
+    const approved = isRenewal
+      ? this.#renewals.take(form.get('refresh_token') ?? '')
+      : this.#approvedBy(form);
+    // Apps without keys leave their name out when they renew.
+    const known = this.#clients.find(approved?.clientId ?? '');
+    const isNameless = isRenewal && (known === undefined || !RegisteredClients.isConfidential(known));
+    const named = client?.client_id ?? credentialsIn(request, form).id;
+    const clientId = named === '' && isNameless ? approved?.clientId : named;
+    if (approved === undefined || approved.clientId !== clientId)
+      throw new OAuthError('invalid_grant', 'this is not good, or not good any more');
+    return await this.#appToken(approved, request);
+  }
+
+  /** @throws OAuthError for a bad proof, and for who has keys or a secret and shows none */
+  async #clientIn(request: FhirRequest, form: URLSearchParams): Promise<RegisteredClient | undefined> {
+    const assertion = form.get('client_assertion');
+    if (assertion === null) {
+      const { id, secret } = credentialsIn(request, form);
+      const named = this.#clients.find(id);
+      if (
+        named !== undefined &&
+        RegisteredClients.isConfidential(named) &&
+        !RegisteredClients.knowsSecret(named, secret)
+      )
+        throw new OAuthError(
+          'invalid_client',
+          `this client signs in with ${named.jwks === undefined ? 'its secret' : 'client_assertion'}`,
+        );
+      return named;
+    }
+    // The address in a request is the caller's own word: a proof made for another server must not be good here.
+    const isOurs = this.#init.url !== undefined || isHere(request.base);
+    const client =
+      isOurs && form.get('client_assertion_type') === ASSERTION_TYPE
+        ? await this.#clients.proven(assertion, `${request.base}/${TOKEN}`)
+        : undefined;
+    if (client === undefined)
+      throw new OAuthError(
+        'invalid_client',
+        'client_assertion is not a fresh JWT of a registered client for this address',
+      );
+    return client;
+  }
+
+  #approvedBy(form: URLSearchParams): Approved | undefined {
+    const code = this.#codes.take(form.get('code') ?? '');
+    const verifier = form.get('code_verifier');
+    const challenge = verifier === null ? '' : createHash('sha256').update(verifier).digest('base64url');
+    return code?.challenge === challenge && code.redirectUri === form.get('redirect_uri') ? code : undefined;
+  }
+
+  async #appToken(approved: Approved, request: FhirRequest): Promise<FhirAnswer> {
+    const { clientId, scopes, patient, principal } = approved;
+    const scope = scopes.join(' ');
+    const isRenewed = scopes.includes('offline_access') || scopes.includes('online_access');
+    const renewal = { clientId, scopes, patient, principal };
+    return tokenAnswer(
+      {
+        access_token: this.#apps.issue(new Access(scope, patient, principal), principal.endMs),
+        scope,
+        ...(patient === undefined ? {} : { patient }),
+        ...(scopes.includes('openid') ? { id_token: await this.#identityToken(approved, request) } : {}),
+        ...(isRenewed ? { refresh_token: this.#renewals.issue(renewal, principal.endMs) } : {}),
+      },
+      Math.min(APP_TOKEN_MS, principal.endMs - Date.now()),
+    );
+  }
+
+  async #identityToken(
+    { clientId, scopes, nonce }: Approved,
+    request: FhirRequest,
+  ): Promise<string | undefined> {
+    const holder = await this.#init.holder(request);
+    if (holder === undefined) return undefined;
+    const { resourceType, id: subject } = holder;
+    const isUserAsked = scopes.includes('fhirUser') || scopes.includes('profile');
+    const user = isUserAsked ? `${resourceType}/${subject}` : undefined;
+    return await this.#identities.issue({ issuer: request.publicBase, clientId, subject, user, nonce });
+  }
+
+  /** Shows the person who asks for what, until she has said yes; then the app has its code. */
+  async #authorize(request: FhirRequest): Promise<FhirAnswer> {
+    const { query, body, method, base } = request;
+    const clientId = query.get('client_id') ?? '';
+    const redirectUri = query.get('redirect_uri') ?? '';
+    const client = this.#clients.find(clientId);
+    if (!mayReturnTo(redirectUri, client))
+      return refusalPage(
+        client === undefined
+          ? 'An app that is not registered must run on this machine, and this one does not.'
+          : 'This app is registered with another redirect_uri.',
+      );
+    const back = (answer: Record<string, string>): FhirAnswer =>
+      redirection(redirectUri, { ...answer, state: query.get('state') ?? '' });
+    const challenge = query.get('code_challenge') ?? '';
+    // Older apps have none; whoever takes their code has still to prove that it is the app.
+    const isWithout = client !== undefined && RegisteredClients.isConfidential(client) && challenge === '';
+    const isBound = challenge !== '' && query.get('code_challenge_method') === 'S256';
+    if (query.get('response_type') !== 'code' || !(isBound || isWithout))
+      return back({
+        error: 'invalid_request',
+        error_description: 'needs response_type=code and PKCE with S256',
+      });
+    if (withoutSlash(query.get('aud') ?? base) !== base)
+      return back({ error: 'invalid_request', error_description: 'aud is another server' });
+    const scopes = appScopes(query.get('scope') ?? '', client);
+    if (scopes.length === 0) return back({ error: 'invalid_scope' });
+
+    const form = new URLSearchParams(method === 'POST' ? new TextDecoder().decode(body) : '');
+    const asked = {
+      appName: client?.client_name ?? 'this app',
+      destination: new URL(redirectUri).host,
+      scopes,
+    };
+    const approvedFor = this.#approvals.take(form.get('approval') ?? '');
+    const isApproved =
+      request.access === this.owner ||
+      this.#isOwnToken(form.get('token') ?? '') ||
+      approvedFor === query.toString();
+    if (!isApproved) return approvalPage({ ...asked, isWrong: form.has('token') });
+    const nonce = query.get('nonce') ?? undefined;
+    const endMs = Date.now() + approvalMs(scopes);
+    const principal = { kind: 'app', id: `${this.#runId}/${randomUUID()}`, endMs } as const;
+    const approved = { clientId, scopes, redirectUri, challenge, nonce, principal };
+    if (!scopes.some((scope) => /^(?:launch\/)?patient/.test(scope)))
+      return back({ code: this.#codes.issue({ ...approved, patient: undefined }) });
+    const patients = await this.#init.patients(request);
+    if (patients.length === 0)
+      return back({ error: 'access_denied', error_description: 'this account has no patient' });
+    const chosen = patients.length > 1 ? form.get('patient') : patients[0]?.id;
+    const patient = patients.find(({ id }) => id === chosen)?.id;
+    if (patient === undefined)
+      return approvalPage({ ...asked, patients, approval: this.#approvals.issue(query.toString()) });
+    return back({ code: this.#codes.issue({ ...approved, patient }) });
+  }
+}
+
+/** How long an approval lasts. Without a refresh token, that is as long as its code and its one access token. */
+function approvalMs(scopes: readonly string[]): number {
+  if (scopes.includes('offline_access')) return OFFLINE_MS;
+  return scopes.includes('online_access') ? RENEWAL_MS : CODE_MS + APP_TOKEN_MS;
+}
+
+const tokenAnswer = (answer: object, lifetimeMs: number): FhirAnswer =>
+  jsonOf(200, { ...answer, token_type: 'Bearer', expires_in: Math.floor(lifetimeMs / 1000) });
+
+/** By which a client names itself, in the header (RFC 6749, 2.3.1) or the form. An app that nobody registered may send any secret. */
+function credentialsIn(request: FhirRequest, form: URLSearchParams): { id: string; secret: string } {
+  const [, basic] = /^Basic +([\w+/=-]{1,2048})$/i.exec(request.header('authorization') ?? '') ?? [];
+  if (basic === undefined)
+    return { id: form.get('client_id') ?? '', secret: form.get('client_secret') ?? '' };
+  const [id = '', ...secret] = Buffer.from(basic, 'base64').toString().split(':');
+  // Both are encoded as in a form.
+  const [first = '', second = ''] = [id, secret.join(':')].map(
+    (text) => new URLSearchParams(`_=${text}`).get('_') ?? '',
+  );
+  return { id: first, secret: second };
+}
+
+/** An app that nobody registered gets its code only on this machine, where no other site can fetch it. */
+function mayReturnTo(redirectUri: string, client: RegisteredClient | undefined): boolean {
+  if (client !== undefined) return client.redirect_uris?.includes(redirectUri) ?? false;
+  return /^https?:/.test(redirectUri) && isHere(redirectUri);
+}
+
+function appScopes(asked: string, client: RegisteredClient | undefined): string[] {
+  const context = asked.split(/\s+/).filter((scope) => CONTEXTS.includes(scope));
+  const granted = grantedScopes(asked, ['patient', 'user'], client?.scope);
+  return granted.length === 0 ? [] : [...context, ...granted];
+}
+
+function redirection(to: string, parameters: Record<string, string>): FhirAnswer {
+  const url = new URL(to);
+  for (const [name, value] of Object.entries(parameters)) if (value !== '') url.searchParams.set(name, value);
+  return { status: 303, headers: { ...PAGE_HEADERS, location: url.href } };
+}
+
+/** https://hl7.org/fhir/smart-app-launch/conformance.html */
+const configurationOf = ({ base, publicBase }: FhirRequest): object => ({
+  issuer: publicBase,
+  jwks_uri: `${base}/${KEYS}`,
+  subject_types_supported: ['public'],
+  id_token_signing_alg_values_supported: [IDENTITY_ALGORITHM],
+  authorization_endpoint: `${base}/${AUTHORIZE}`,
+  token_endpoint: `${base}/${TOKEN}`,
+  grant_types_supported: ['authorization_code', 'client_credentials', 'refresh_token'],
+  response_types_supported: ['code'],
+  code_challenge_methods_supported: ['S256'],
+  token_endpoint_auth_methods_supported: [
+    'none',
+    'private_key_jwt',
+    'client_secret_basic',
+    'client_secret_post',
+  ],
+  token_endpoint_auth_signing_alg_values_supported: ALGORITHMS,
+  scopes_supported: [...['patient', 'user', 'system'].map((level) => `${level}/*.cruds`), ...CONTEXTS],
+  capabilities: [
+    'sso-openid-connect',
+    'launch-standalone',
+    'client-public',
+    'client-confidential-asymmetric',
+    'client-confidential-symmetric',
+    'context-standalone-patient',
+    'permission-patient',
+    'permission-user',
+    'permission-offline',
+    'permission-online',
+    'permission-v1',
+    'permission-v2',
+  ],
+});
+
+/**
+ * Where a client that reads the CapabilityStatement finds the same. Who comes with a token in the address is told of no
+ * sign-in, since some clients then refuse to go on without one.
+ */
+export const securityOf = (base: string, isSignedIn: boolean): object =>
+  isSignedIn ? { cors: true } : { cors: true, ...signInOf(base) };
+
+const signInOf = (base: string): object => ({
+  service: [
+    {
+      coding: [
+        { system: 'http://terminology.hl7.org/CodeSystem/restful-security-service', code: 'SMART-on-FHIR' },
+      ],
+    },
+  ],
+  extension: [
+    {
+      url: 'http://fhir-registry.smarthealthit.org/StructureDefinition/oauth-uris',
+      extension: [
+        { url: 'authorize', valueUri: `${base}/${AUTHORIZE}` },
+        { url: 'token', valueUri: `${base}/${TOKEN}` },
+      ],
+    },
+  ],
+  description: 'Authorization: Bearer, with the token of this server or one from SMART sign-in',
+});

@@ -1,0 +1,64 @@
+import type { Resource } from '#client/clinical';
+
+/** http://hl7.org/fhir/R4/valueset-issue-type.html, as far as this server uses it. */
+export type IssueCode =
+  | 'structure'
+  | 'required'
+  | 'value'
+  | 'invalid'
+  | 'login'
+  | 'forbidden'
+  | 'processing'
+  | 'not-supported'
+  | 'not-found'
+  | 'deleted'
+  | 'duplicate'
+  | 'multiple-matches'
+  | 'too-long'
+  | 'too-costly'
+  | 'conflict'
+  | 'incomplete'
+  | 'transient'
+  | 'timeout'
+  | 'throttled'
+  | 'exception'
+  | 'informational';
+
+export interface Issue {
+  readonly severity?: 'error' | 'warning' | 'information';
+  readonly code: IssueCode;
+  /** For a person; quotes nothing but the caller's own request. */
+  readonly diagnostics: string;
+  /** The element or parameter at fault, as a path such as `Observation.component[0].code`. */
+  readonly expression?: string;
+}
+
+/** What the caller is told instead of an answer. */
+export class FhirError extends Error {
+  override readonly name = 'FhirError';
+  readonly status: number;
+  readonly issues: readonly Issue[];
+  readonly headers: Readonly<Record<string, string>>;
+
+  constructor(
+    status: number,
+    issues: Issue | readonly Issue[],
+    headers: Readonly<Record<string, string>> = {},
+  ) {
+    const all = [issues].flat();
+    super(all[0]?.diagnostics ?? 'refused');
+    this.status = status;
+    this.issues = all;
+    this.headers = headers;
+  }
+}
+
+export const outcomeOf = (issues: readonly Issue[]): Resource => ({
+  resourceType: 'OperationOutcome',
+  issue: issues.map(({ severity = 'error', code, diagnostics, expression }) => ({
+    severity,
+    code,
+    diagnostics,
+    ...(expression === undefined ? {} : { expression: [expression] }),
+  })),
+});

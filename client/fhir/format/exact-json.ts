@@ -1,0 +1,55 @@
+import { isObject } from '#client/clinical';
+
+/** What the language has, and its declarations do not yet: https://tc39.es/proposal-json-parse-with-source/ */
+interface ExactJson {
+  parse(
+    text: string,
+    reviver: (key: string, value: unknown, context: { source?: string }) => unknown,
+  ): unknown;
+  rawJSON(text: string): object;
+  isRawJSON(value: unknown): value is { readonly rawJSON: string };
+}
+const exact = JSON as unknown as ExactJson;
+
+/** Only such numbers are written otherwise by a machine. */
+const HAS_INEXACT = /\d\.\d*0[\s,}\]]|\d[eE]|\d{16}|-0[\s,}\]]/;
+
+/** Keeps decimals as they were written: 5.10 says more than 5.1 (http://hl7.org/fhir/R4/datatypes.html#decimal). @throws SyntaxError */
+export function parseExact(text: string): unknown {
+  if (!HAS_INEXACT.test(text)) return JSON.parse(text);
+  return exact.parse(text, (_, value, { source = '' }) =>
+    typeof value === 'number' && String(value) !== source ? exact.rawJSON(source) : value,
+  );
+}
+
+/** A number of either form; undefined for anything else. */
+export function numberIn(value: unknown): number | undefined {
+  if (exact.isRawJSON(value)) return Number(value.rawJSON);
+  return typeof value === 'number' ? value : undefined;
+}
+
+/** Attachments name what they hold by `url`. */
+const isReference = (name: string, text: string): boolean =>
+  name === 'reference' || (name === 'url' && /^(?:urn:uuid:|Binary\/)/.test(text));
+
+/** A copy in which every text that leads to a resource is what `refer` makes of it. */
+export function withReferences(value: unknown, refer: (reference: string) => string): unknown {
+  if (Array.isArray(value)) return value.map((one) => withReferences(one, refer));
+  if (!isObject(value) || exact.isRawJSON(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([name, child]) => [
+      name,
+      typeof child === 'string' && isReference(name, child) ? refer(child) : withReferences(child, refer),
+    ]),
+  );
+}
+
+/** The same text for the same statement, in whatever order its members stand. */
+export function canonicalJson(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
+  if (!isObject(value) || exact.isRawJSON(value)) return JSON.stringify(value);
+  const members = Object.entries(value)
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, child]) => `${JSON.stringify(name)}:${canonicalJson(child)}`);
+  return `{${members.join(',')}}`;
+}

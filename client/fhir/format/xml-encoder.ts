@@ -1,0 +1,91 @@
+import { SaxesParser } from 'saxes';
+import { escapeMarkup, isObject, textOf } from '#client/clinical';
+import type { JsonObject, Resource } from '#client/clinical';
+import { partsOf } from './structure.ts';
+import type { PartPlace } from './structure.ts';
+
+const FIRST = [
+  'id',
+  'meta',
+  'implicitRules',
+  'language',
+  'text',
+  'contained',
+  'extension',
+  'modifierExtension',
+];
+const XHTML = 'http://www.w3.org/1999/xhtml';
+
+/** The form that a client asks for when it takes no JSON: http://hl7.org/fhir/R4/xml.html */
+export const encodeXml = (resource: Resource): string =>
+  `<?xml version="1.0" encoding="UTF-8"?>${resourceXml(resource, ' xmlns="http://hl7.org/fhir"')}`;
+
+function resourceXml({ resourceType, ...members }: Resource, attributes = ''): string {
+  const content = membersXml(members, { type: resourceType, part: '' });
+  return `<${resourceType}${attributes}>${content}</${resourceType}>`;
+}
+
+/** In the order of the definition, which readers of XML may insist on. */
+function membersXml(object: JsonObject, place: PartPlace | undefined): string {
+  const parts = place === undefined ? undefined : partsOf(place);
+  const order = [...FIRST, ...(parts?.keys() ?? [])];
+  const rankOf = (name: string): number => (order.includes(name) ? order.indexOf(name) : order.length);
+  const names = [...new Set(Object.keys(object).map((name) => name.replace(/^_/, '')))];
+  return names
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .map((name) => {
+      const [value, rest] = [object[name], object[`_${name}`]];
+      if (!Array.isArray(value) && !Array.isArray(rest))
+        return elementXml(name, value, rest, parts?.get(name));
+      const [values, rests] = [[value ?? []].flat(), [rest ?? []].flat()];
+      return Array.from({ length: Math.max(values.length, rests.length) }, (_, i) =>
+        elementXml(name, values[i], rests[i], parts?.get(name)),
+      ).join('');
+    })
+    .join('');
+}
+
+/** @param rest id and extensions of a plain value, which stand beside it in JSON */
+function elementXml(name: string, value: unknown, rest: unknown, place: PartPlace | undefined): string {
+  if (name === 'div' && typeof value === 'string') return markupOf(value);
+  const isPart = isObject(value) && !('rawJSON' in value);
+  if (isPart && typeof value['resourceType'] === 'string')
+    return `<${name}>${resourceXml(value as Resource)}</${name}>`;
+  const { id, url, ...others } = isPart ? value : isObject(rest) ? rest : {};
+  const isExtension = name === 'extension' || name === 'modifierExtension';
+  const plain = isPart || value === undefined || value === null ? undefined : plainText(value);
+  const attributes = Object.entries({ id, url: isExtension ? url : undefined, value: plain })
+    .map(([key, text]) => (typeof text === 'string' ? ` ${key}="${attributeOf(text)}"` : ''))
+    .join('');
+  const members = isExtension || url === undefined ? others : { ...others, url };
+  const content = membersXml(members, place);
+  return content === '' ? `<${name}${attributes}/>` : `<${name}${attributes}>${content}</${name}>`;
+}
+
+/** Numbers keep their digits. */
+const plainText = (value: unknown): string => textOf(value) ?? JSON.stringify(value);
+
+/** A line break in an attribute is a space unless it is written as a character. */
+const attributeOf = (text: string): string =>
+  escapeMarkup(text).replaceAll(/[\n\r\t]/g, (found) => `&#${found.codePointAt(0)};`);
+
+/** A narrative as it is; one that is no XML would close the whole answer, and stands there as plain text. */
+function markupOf(div: string): string {
+  const whole = div.includes('xmlns') ? div : div.replace(/^<div/, `<div xmlns="${XHTML}"`);
+  try {
+    const parser = new SaxesParser({ xmlns: true });
+    parser.on('error', (error) => {
+      throw error;
+    });
+    parser.write(whole).close();
+    return whole;
+  } catch {
+    return `<div xmlns="${XHTML}">${escapeMarkup(div)}</div>`;
+  }
+}
+
+const XML = /\bxml\b/i;
+const OTHERS = /json|\*\/\*|application\/\*|html/i;
+
+/** Whether a caller, by `_format` or `Accept`, takes nothing but XML. */
+export const isXmlAlone = (accepted: string): boolean => XML.test(accepted) && !OTHERS.test(accepted);

@@ -1,0 +1,37 @@
+import { textOf } from '#client/clinical';
+import type { JsonObject, Resource } from '#client/clinical';
+import { parseBody } from '../write/resource-draft.ts';
+import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+
+const isJson = (type: string | undefined): boolean => type === undefined || /json/i.test(type);
+
+/** A resource, or for a Binary the bytes themselves: http://hl7.org/fhir/R4/binary.html#rest */
+export function contentIn({ body, header }: FhirRequest, type: string): JsonObject {
+  const contentType = header('content-type');
+  if (type !== 'Binary' || contentType === undefined || isJson(contentType)) return parseBody(body);
+  const context = header('x-security-context');
+  return {
+    resourceType: 'Binary',
+    contentType: contentType.split(';')[0],
+    data: Buffer.from(body).toString('base64'),
+    ...(context === undefined ? {} : { securityContext: { reference: context } }),
+  };
+}
+
+/** Whether the caller wants what is in a Binary, and not the resource around it. */
+export const wantsBytes = ({ header }: FhirRequest, type: string): boolean =>
+  type === 'Binary' && !/json|fhir/i.test(header('accept') ?? 'json');
+
+/** Whatever it is, it runs no script here and is taken for nothing else. */
+export const bytesAnswer = (resource: Resource): FhirAnswer => ({
+  status: 200,
+  headers: {
+    'content-disposition': 'attachment',
+    'content-security-policy': "default-src 'none'; sandbox",
+    'x-content-type-options': 'nosniff',
+  },
+  text: {
+    mediaType: textOf(resource['contentType']) ?? 'application/octet-stream',
+    content: Buffer.from(textOf(resource['data']) ?? '', 'base64'),
+  },
+});

@@ -1,0 +1,128 @@
+import type { Resource } from '#client/clinical';
+import type { Access, Interaction } from '../auth/access.ts';
+import { COMMON_PARAMETERS } from '../search/query-parser.ts';
+import { parametersOf, TYPES } from '../search/parameters.ts';
+import { TOPIC } from '../subscriptions/subscription-parser.ts';
+import { securityOf } from '../auth/oauth-server.ts';
+
+interface Capable {
+  /** The most that anybody may do here. */
+  readonly most: Access;
+  readonly startedMs: number;
+  readonly version: string;
+  /** The caller has a token already. */
+  readonly isSignedIn: boolean;
+}
+
+/** What can be done with one resource, and the scope that it takes. */
+const INTERACTIONS: readonly (readonly [code: string, scope: Interaction, documentation?: string])[] = [
+  ['read', 'r'],
+  ['vread', 'r'],
+  ['history-instance', 'r'],
+  ['history-type', 'r'],
+  ['search-type', 's'],
+  ['create', 'c'],
+  ['update', 'u'],
+  ['patch', 'u'],
+  ['delete', 'd', 'For good by the patient; others mark it as entered in error'],
+];
+
+/** What this server does, and nothing else: http://hl7.org/fhir/R4/capabilitystatement.html */
+export function capabilityOf(base: string, { most, startedMs, version, isSignedIn }: Capable): Resource {
+  const date = new Date(startedMs).toISOString();
+  const isRead = most.allows('*', 'r');
+  return {
+    resourceType: 'CapabilityStatement',
+    status: 'active',
+    date,
+    kind: 'instance',
+    ...(isRead ? { instantiates: ['http://hl7.org/fhir/uv/bulkdata/CapabilityStatement/bulk-data'] } : {}),
+    software: { name: 'PHR Mesh', version },
+    implementation: { description: 'FHIR access to a PHR Mesh account', url: base },
+    fhirVersion: '4.0.1',
+    format: ['application/fhir+json', 'json', 'application/fhir+xml', 'xml'],
+    patchFormat: ['application/json-patch+json'],
+    rest: [
+      {
+        mode: 'server',
+        security: securityOf(base, isSignedIn),
+        resource: [...TYPES.map((type) => resourceOf(type, most)), ...(isRead ? [SUBSCRIPTION] : [])],
+        interaction: [
+          {
+            code: 'transaction',
+            documentation: 'Up to 64 resources of one patient are written together or not at all',
+          },
+          { code: 'batch' },
+          ...(isRead ? [{ code: 'history-system' }, { code: 'search-system' }] : []),
+        ],
+        ...(isRead ? { operation: [exportOf('')] } : {}),
+      },
+    ],
+  };
+}
+
+const SUBSCRIPTION = {
+  type: 'Subscription',
+  extension: [
+    {
+      url: 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition/capabilitystatement-subscriptiontopic-canonical',
+      valueCanonical: TOPIC,
+    },
+  ],
+  interaction: ['create', 'read', 'search-type', 'delete'].map((code) => ({ code })),
+  operation: [
+    {
+      name: 'status',
+      definition:
+        'http://hl7.org/fhir/uv/subscriptions-backport/OperationDefinition/backport-subscription-status',
+    },
+  ],
+};
+
+const exportOf = (level: '' | 'patient-'): object => ({
+  name: 'export',
+  definition: `http://hl7.org/fhir/uv/bulkdata/OperationDefinition/${level}export`,
+});
+
+function resourceOf(type: string, most: Access): object {
+  const allowed = INTERACTIONS.filter(([, scope]) => most.allows(type, scope));
+  return {
+    type,
+    interaction: allowed.map(([code, , documentation]) => ({
+      code,
+      ...(documentation === undefined ? {} : { documentation }),
+    })),
+    versioning: 'versioned-update',
+    readHistory: most.allows(type, 'r'),
+    updateCreate: most.allows(type, 'u') && most.allows(type, 'c') && type !== 'Patient',
+    ...(most.allows(type, 's')
+      ? { conditionalCreate: true, conditionalRead: 'not-match', conditionalUpdate: true }
+      : {}),
+    referencePolicy: ['literal', 'logical', 'resolves', 'local'],
+    ...(most.allows(type, 's') ? searchOf(type) : {}),
+    operation: [
+      { name: 'validate', definition: 'http://hl7.org/fhir/OperationDefinition/Resource-validate' },
+      ...(type === 'Patient' && most.allows('*', 'r')
+        ? [
+            { name: 'everything', definition: 'http://hl7.org/fhir/OperationDefinition/Patient-everything' },
+            exportOf('patient-'),
+            { name: 'summary', definition: 'http://hl7.org/fhir/uv/ips/OperationDefinition/summary' },
+          ]
+        : []),
+      ...(type === 'Observation' && most.allows(type, 's')
+        ? [{ name: 'lastn', definition: 'http://hl7.org/fhir/OperationDefinition/Observation-lastn' }]
+        : []),
+    ],
+  };
+}
+
+function searchOf(type: string): object {
+  const parameters = [...COMMON_PARAMETERS, ...parametersOf(type).values()];
+  const references = parameters
+    .filter(({ kind }) => kind === 'reference')
+    .map(({ name }) => `${type}:${name}`);
+  return {
+    ...(references.length === 0 ? {} : { searchInclude: references }),
+    searchParam: parameters.map(({ name, kind }) => ({ name, type: kind })),
+  };
+}

@@ -1,0 +1,109 @@
+import type { Resource } from '#client/clinical';
+import type { ChartView } from '../account/chart-cache.ts';
+import type { FhirRequest } from '../request-response.ts';
+import { outcomeOf } from '../fhir-error.ts';
+import type { Issue } from '../fhir-error.ts';
+import { isDeleted } from '../write/meta-tags.ts';
+import type { Found } from '../search/search.ts';
+import { partOf } from '../search/search.ts';
+import type { Query } from '../search/query-parser.ts';
+import type { Shown } from '../account/resource-view.ts';
+
+/** How far an answer is proven, for whoever relies on what is not in it. */
+const PROOF_SYSTEM = 'urn:phr-mesh:search';
+
+type Place = Pick<FhirRequest, 'base' | 'path' | 'query'>;
+
+const entryOf = (base: string, { key }: Shown, resource: Resource, mode: 'match' | 'include') => ({
+  fullUrl: `${base}/${key}`,
+  resource,
+  search: { mode },
+});
+
+/** The answer to a search: http://hl7.org/fhir/R4/bundle.html#searchset */
+export function searchBundle(
+  place: Place,
+  query: Query,
+  found: Found,
+  views: Iterable<ChartView>,
+  nowMs: number,
+): Resource {
+  const all = [...views];
+  const notes: Issue[] = query.ignored.map((name) => ({
+    severity: 'warning',
+    code: 'not-supported',
+    diagnostics: `not searched by ${name.slice(0, 64)}`,
+    expression: name,
+  }));
+  if (!all.every(({ isComplete }) => isComplete))
+    notes.push({ severity: 'warning', code: 'processing', diagnostics: 'there may be more than was found' });
+  const { base } = place;
+  const entry = [
+    ...found.matches.map((shown) => entryOf(base, shown, partOf(shown.resource, query), 'match')),
+    ...found.included.map((shown) => entryOf(base, shown, shown.resource, 'include')),
+    ...(notes.length === 0 ? [] : [{ resource: outcomeOf(notes), search: { mode: 'outcome' } }]),
+  ];
+  return {
+    resourceType: 'Bundle',
+    id: crypto.randomUUID(),
+    meta: { lastUpdated: new Date(nowMs).toISOString(), ...proofTagOf(all) },
+    type: 'searchset',
+    total: found.total,
+    link: linksOf(place, query, found),
+    ...(entry.length === 0 ? {} : { entry }),
+  };
+}
+
+/** The part of a Bundle's `meta` that says whether these records were read completely. */
+export function proofTagOf(views: readonly ChartView[]): { tag?: readonly object[] } {
+  if (views.length === 0) return {};
+  const height = Math.min(...views.map((view) => view.height));
+  const proof = views.every(({ isComplete }) => isComplete)
+    ? { code: 'complete', display: `All that was anchored up to block ${height} was searched, by proof` }
+    : { code: 'incomplete', display: 'There may be more' };
+  return { tag: [{ system: PROOF_SYSTEM, ...proof }] };
+}
+
+function linksOf(
+  { base, path, query: asked }: Place,
+  { offset, count, summary }: Query,
+  { total, untilMs }: Pick<Found, 'total' | 'untilMs'>,
+) {
+  const link = (relation: string, changes: Record<string, number> = {}) => {
+    const parameters = new URLSearchParams(asked);
+    for (const [name, value] of Object.entries(changes)) parameters.set(name, String(value));
+    const text = parameters.toString();
+    return { relation, url: `${base}/${path.replace(/\/_search$/, '')}${text === '' ? '' : `?${text}`}` };
+  };
+  const isCounted = summary === 'count' || count === 0;
+  const page = (at: number) => ({ _count: count, _offset: at, _until: untilMs });
+  return [
+    link('self'),
+    ...(isCounted || offset + count >= total ? [] : [link('next', page(offset + count))]),
+    ...(isCounted || offset === 0 ? [] : [link('previous', page(Math.max(0, offset - count)))]),
+  ];
+}
+
+/** One version of a resource, as it was. */
+export interface Past {
+  readonly key: string;
+  /** From 1. */
+  readonly version: number;
+  readonly timeMs: number;
+  readonly resource: Resource;
+}
+
+/** http://hl7.org/fhir/R4/http.html#history, the newest first. */
+export function historyBundle(place: Place, all: readonly Past[], query: Query): Resource {
+  const sorted = all.toSorted((a, b) => b.timeMs - a.timeMs || b.version - a.version);
+  const entry = sorted.slice(query.offset, query.offset + query.count).map(({ key, version, resource }) => {
+    const fullUrl = `${place.base}/${key}`;
+    if (isDeleted(resource))
+      return { fullUrl, request: { method: 'DELETE', url: key }, response: { status: '204' } };
+    const [method, status] = version === 1 ? ['POST', '201'] : ['PUT', '200'];
+    return { fullUrl, resource, request: { method, url: key }, response: { status } };
+  });
+  const untilMs = query.untilMs ?? sorted[0]?.timeMs ?? 0;
+  const link = linksOf(place, query, { total: all.length, untilMs });
+  return { resourceType: 'Bundle', type: 'history', total: all.length, link, entry };
+}

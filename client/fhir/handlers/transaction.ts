@@ -1,0 +1,240 @@
+import { isObject, textOf } from '#client/clinical';
+import type { Resource } from '#client/clinical';
+import { locationOf, statusOf } from './write-handlers.ts';
+import type { Changing } from './write-handlers.ts';
+import { parseBody, parseJson } from '../write/resource-draft.ts';
+import type { Draft } from '../write/resource-draft.ts';
+import { etagOf, isReturned } from '../request-response.ts';
+import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+import { FhirError, outcomeOf } from '../fhir-error.ts';
+import type { Written } from '../write/resource-writer.ts';
+
+export const ENTRIES_MAX = 1_000;
+
+interface Entry {
+  readonly method: string;
+  readonly url: string;
+  readonly place: string;
+  readonly value: unknown;
+  readonly fullUrl: string | undefined;
+  readonly ifMatch: string | undefined;
+  readonly ifNoneExist: string | undefined;
+}
+
+type Answer = (request: FhirRequest) => Promise<FhirAnswer>;
+type Outcome = Draft | FhirAnswer;
+const isDraft = (outcome: Outcome): outcome is Draft => 'place' in outcome;
+
+/** A Bundle of calls: http://hl7.org/fhir/R4/http.html#transaction */
+export class Transactions {
+  readonly #changing: Changing;
+  /** One call of a Bundle that writes nothing new. */
+  readonly #answer: Answer;
+
+  constructor(changing: Changing, answer: Answer) {
+    this.#changing = changing;
+    this.#answer = answer;
+  }
+
+  /**
+   * In a transaction one fault refuses all; in a batch each entry has its own answer. What is written goes to the network
+   * together, in both.
+   */
+  async run(request: FhirRequest): Promise<FhirAnswer> {
+    const bundle = parseBody(request.body);
+    const { resourceType, type, entry = [] } = bundle;
+    if (resourceType !== 'Bundle' || (type !== 'transaction' && type !== 'batch') || !Array.isArray(entry))
+      throw new FhirError(400, {
+        code: 'invalid',
+        diagnostics: 'POST here takes a Bundle of the type transaction or batch',
+        expression: 'Bundle.type',
+      });
+    if (entry.length > ENTRIES_MAX)
+      throw new FhirError(413, { code: 'too-costly', diagnostics: `at most ${ENTRIES_MAX} entries` });
+    const entries = entry.map((one, i) => entryOf(one, i, request.base));
+    const isWhole = type === 'transaction';
+    const outcomes: Outcome[] = [];
+    for (const one of entries)
+      outcomes.push(
+        await this.#prepare(request, one, isWhole).catch((error: unknown) => refused(error, isWhole)),
+      );
+    const drafts = outcomes.filter(isDraft);
+    if (isWhole) requireOnce(drafts, entries);
+    const written = await this.#write(drafts, request, isWhole);
+    // Who deletes something and creates the same anew wants to have it.
+    const kept = new Set(
+      [...written.values()].flatMap((one) => ('isKnown' in one && one.isKnown ? one.shown.key : [])),
+    );
+    const response = [];
+    for (const [i, one] of entries.entries()) {
+      const outcome = outcomes[i];
+      if (outcome === undefined) continue;
+      if (isDraft(outcome)) response.push(writtenEntry(request, outcome, written.get(outcome)));
+      // What reads or erases does so when everything is written.
+      else if (outcome.status !== 0) response.push(answeredEntry(outcome));
+      else if (one.method === 'DELETE' && kept.has(one.url)) response.push(answeredEntry({ status: 204 }));
+      else {
+        // What was written stays, so this says it for its entry alone.
+        const answer = this.#answer(callOf(request, one));
+        response.push(answeredEntry(await answer.catch((error: unknown) => refused(error, false))));
+      }
+    }
+    const answered = { resourceType: 'Bundle', type: `${type}-response` };
+    return { status: 200, resource: response.length === 0 ? answered : { ...answered, entry: response } };
+  }
+
+  async #prepare(request: FhirRequest, entry: Entry, isWhole: boolean): Promise<Outcome> {
+    const { method, url, place, value, fullUrl, ifMatch, ifNoneExist } = entry;
+    const [path = '', query = ''] = url.split('?');
+    const [type = '', id, ...rest] = path.split('/');
+    const common = { type, place, ...(fullUrl === undefined ? {} : { fullUrl }) };
+    if (method === 'POST' && id === undefined)
+      return await this.#changing.newDraft(request, { ...common, value, ifNoneExist });
+    if (method === 'PUT' && rest.length === 0)
+      return await this.#changing.changedDraft(request, { ...common, change: { value }, id, query, ifMatch });
+    if (method === 'PATCH' && rest.length === 0)
+      return await this.#changing.changedDraft(request, {
+        ...common,
+        change: { operations: patchIn(value, place) },
+        id,
+        query,
+        ifMatch,
+      });
+    // It comes last, so whether it may be is known before anything is written.
+    if (method === 'DELETE' && id !== undefined && isWhole)
+      await this.#changing.removable(callOf(request, entry), type, id);
+    if (method === 'GET' || method === 'HEAD' || method === 'DELETE') return { status: 0 };
+    throw new FhirError(400, {
+      code: 'not-supported',
+      diagnostics: `${place} asks for ${method.slice(0, 16)}, which a ${isWhole ? 'transaction' : 'batch'} does not do here`,
+      expression: `${place}.request.method`,
+    });
+  }
+
+  async #write(
+    drafts: readonly Draft[],
+    request: FhirRequest,
+    isWhole: boolean,
+  ): Promise<Map<Draft, Written | FhirAnswer>> {
+    const together = async (some: readonly Draft[]): Promise<[Draft, Written | FhirAnswer][]> => {
+      const written = await this.#changing.write(some, request);
+      return some.flatMap((draft, i) => (written[i] === undefined ? [] : [[draft, written[i]]]));
+    };
+    if (isWhole) return new Map(await together(drafts));
+    try {
+      return new Map(await together(drafts));
+    } catch (error) {
+      if (!(error instanceof FhirError)) throw error;
+      // One of them is at fault: each by itself says which.
+      const each = drafts.map((draft) => async () => {
+        try {
+          return await together([draft]);
+        } catch (cause) {
+          return [[draft, refused(cause, false)] as [Draft, FhirAnswer]];
+        }
+      });
+      const all: [Draft, Written | FhirAnswer][] = [];
+      for (const one of each) all.push(...(await one()));
+      return new Map(all);
+    }
+  }
+}
+
+function entryOf(value: unknown, i: number, base: string): Entry {
+  const entry = isObject(value) ? value : {};
+  const asked = isObject(entry['request']) ? entry['request'] : {};
+  const [method, url] = [textOf(asked['method']), textOf(asked['url'])];
+  const place = `Bundle.entry[${i}]`;
+  if (method === undefined || url === undefined)
+    throw new FhirError(400, {
+      code: 'required',
+      diagnostics: `${place}.request needs method and url`,
+      expression: `${place}.request`,
+    });
+  return {
+    method,
+    url: (url.startsWith(`${base}/`) ? url.slice(base.length) : url).replace(/^\//, ''),
+    place: `${place}.resource`,
+    value: entry['resource'],
+    fullUrl: textOf(entry['fullUrl']),
+    ifMatch: textOf(asked['ifMatch']),
+    ifNoneExist: textOf(asked['ifNoneExist']),
+  };
+}
+
+/** What a transaction changes or deletes, it names once: http://hl7.org/fhir/R4/http.html#trules */
+function requireOnce(drafts: readonly Draft[], entries: readonly Entry[]): void {
+  const keys = [
+    ...drafts.flatMap(
+      ({ replaces, chosenId, resource }) =>
+        replaces?.key ?? (chosenId && `${resource.resourceType}/${chosenId}`) ?? [],
+    ),
+    ...entries.flatMap(({ method, url }) => (method === 'DELETE' ? url : [])),
+  ];
+  const twice = keys.find((key, i) => keys.indexOf(key) < i);
+  if (twice === undefined) return;
+  throw new FhirError(400, {
+    code: 'duplicate',
+    diagnostics: `${twice.slice(0, 128)} is changed twice in one transaction`,
+  });
+}
+
+/** A patch comes in a Bundle as a Binary: http://hl7.org/fhir/R4/http.html#patch */
+function patchIn(value: unknown, place: string): unknown {
+  const data = isObject(value) && value['resourceType'] === 'Binary' ? textOf(value['data']) : undefined;
+  if (data !== undefined) return parseJson(Buffer.from(data, 'base64'));
+  throw new FhirError(400, {
+    code: 'required',
+    diagnostics: `${place} must be a Binary with a JSON Patch in it`,
+    expression: place,
+  });
+}
+
+/** A fault of one entry; of a transaction it is everybody's. */
+function refused(error: unknown, isWhole: boolean): FhirAnswer {
+  if (isWhole || !(error instanceof FhirError)) throw error;
+  return { status: error.status, resource: outcomeOf(error.issues) };
+}
+
+function callOf(request: FhirRequest, { method, url, ifMatch }: Entry): FhirRequest {
+  const [path = '', query = ''] = url.split('?');
+  return {
+    method,
+    path,
+    query: new URLSearchParams(query),
+    body: new Uint8Array(),
+    base: request.base,
+    publicBase: request.publicBase,
+    signal: request.signal,
+    access: request.access,
+    header: (name) => (name === 'if-match' ? ifMatch : undefined),
+  };
+}
+
+function writtenEntry(request: FhirRequest, draft: Draft, written: Written | FhirAnswer | undefined): object {
+  if (written === undefined) throw new Error('nothing came of a draft');
+  if ('status' in written) return answeredEntry(written);
+  const { shown } = written;
+  const status = statusOf(draft, written);
+  return {
+    fullUrl: `${request.base}/${shown.key}`,
+    ...(isReturned(request, shown.resource.resourceType) ? { resource: shown.resource } : {}),
+    response: {
+      status: status === 201 ? '201 Created' : '200 OK',
+      location: locationOf(request.base, shown),
+      etag: etagOf(shown.resource),
+      lastModified: new Date(shown.updatedMs).toISOString(),
+    },
+  };
+}
+
+function answeredEntry({ status, resource }: FhirAnswer): object {
+  const isFault = status >= 400;
+  const response = {
+    status: String(status),
+    ...(isFault && resource !== undefined ? { outcome: resource } : {}),
+  };
+  return isFault || resource === undefined
+    ? { response }
+    : { resource: resource satisfies Resource, response };
+}

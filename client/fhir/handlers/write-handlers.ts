@@ -1,0 +1,213 @@
+import { fromHex, toHex } from '#crypto';
+import type { Account } from '../account/account.ts';
+import { contentIn } from './binary.ts';
+import { checkedResource, parseJson } from '../write/resource-draft.ts';
+import type { Draft } from '../write/resource-draft.ts';
+import { answerWith, etagOf, isReturned } from '../request-response.ts';
+import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+import { FhirError } from '../fhir-error.ts';
+import { patched } from '../write/json-patch.ts';
+import { deleted } from '../write/meta-tags.ts';
+import type { Reading } from './read-handlers.ts';
+import type { Shown } from '../account/resource-view.ts';
+import { withLists } from '../format/structure.ts';
+import { Writing } from '../write/resource-writer.ts';
+import type { Written } from '../write/resource-writer.ts';
+
+/** What a write asks of what is there: `If-Match` and `If-None-Exist`, of a header or of an entry of a Bundle. */
+export interface Conditions {
+  readonly ifMatch?: string | undefined;
+  readonly ifNoneExist?: string | undefined;
+}
+
+/** What a resource is to be changed into, or how. */
+export type Change = { readonly value: unknown } | { readonly operations: unknown };
+
+/** Calls that write. */
+export class Changing {
+  readonly #account: Account;
+  readonly #reading: Reading;
+  readonly #writing: Writing;
+
+  constructor(account: Account, reading: Reading) {
+    this.#account = account;
+    this.#reading = reading;
+    this.#writing = new Writing(account);
+  }
+
+  async create(request: FhirRequest, type: string): Promise<FhirAnswer> {
+    const conditions = { ifNoneExist: request.header('if-none-exist') };
+    const draft = await this.newDraft(request, {
+      type,
+      value: contentIn(request, type),
+      place: type,
+      ...conditions,
+    });
+    return await this.#answer(request, draft);
+  }
+
+  /** PUT and PATCH. */
+  async update(request: FhirRequest, type: string, id?: string): Promise<FhirAnswer> {
+    const change =
+      request.method === 'PATCH'
+        ? { operations: parseJson(request.body) }
+        : { value: contentIn(request, type) };
+    const draft = await this.changedDraft(request, {
+      type,
+      id,
+      query: request.query.toString(),
+      change,
+      place: type,
+      ifMatch: request.header('if-match'),
+    });
+    return await this.#answer(request, draft);
+  }
+
+  async #answer(request: FhirRequest, draft: Draft): Promise<FhirAnswer> {
+    const [written] = await this.#writing.write([draft], request);
+    if (written === undefined) throw new Error('nothing came of a draft');
+    const { resource } = written.shown;
+    const location = locationOf(request.base, written.shown);
+    const answer = answerWith(resource, statusOf(draft, written), { location });
+    if (isReturned(request, resource.resourceType)) return answer;
+    return { status: answer.status, headers: answer.headers ?? {} };
+  }
+
+  write(drafts: readonly Draft[], request: FhirRequest): Promise<Written[]> {
+    return this.#writing.write(drafts, request);
+  }
+
+  /** @throws FhirError 412 when more than one fits the condition */
+  async newDraft(
+    request: FhirRequest,
+    init: { type: string; value: unknown; place: string; fullUrl?: string } & Conditions,
+  ): Promise<Draft> {
+    const { type, value, place, fullUrl, ifNoneExist } = init;
+    request.access.require(type, 'c');
+    const resource = checkedResource(withLists(value), type, place);
+    const existing =
+      ifNoneExist === undefined ? undefined : await this.#one(request, type, ifNoneExist, place);
+    if (existing !== undefined && isReturned(request, type)) await this.#reading.report([existing], request);
+    return {
+      resource,
+      place,
+      ...(fullUrl === undefined ? {} : { fullUrl }),
+      ...(existing === undefined ? {} : { existing }),
+    };
+  }
+
+  /** By id, or by a search that finds one or, for a new resource, none. */
+  async changedDraft(
+    request: FhirRequest,
+    init: {
+      type: string;
+      id: string | undefined;
+      query: string;
+      change: Change;
+      place: string;
+      fullUrl?: string;
+    } & Conditions,
+  ): Promise<Draft> {
+    const { type, id, query, change, place, fullUrl, ifMatch } = init;
+    const isPatch = 'operations' in change;
+    // Operations can ask what is there.
+    request.access.require(type, 'u', ...(isPatch ? (['r'] as const) : []));
+    const given = isPatch ? undefined : checkedResource(withLists(change.value), type, place);
+    const replaces =
+      id === undefined
+        ? await this.#one(request, type, query, place)
+        : await this.#reading[isPatch ? 'find' : 'place'](type, id, request);
+    if (isPatch && replaces !== undefined) await this.#reading.report([replaces], request);
+    const resource = given ?? checkedResource(patchedBy(change, replaces, place), type, place);
+    if (replaces === undefined) request.access.require(type, 'c');
+    if (id !== undefined && resource['id'] !== id)
+      throw new FhirError(400, {
+        code: 'invalid',
+        diagnostics: `${place}.id must be ${id}`,
+        expression: `${place}.id`,
+      });
+    requireVersion(ifMatch, replaces, place);
+    return {
+      resource,
+      place,
+      ...(fullUrl === undefined ? {} : { fullUrl }),
+      ...(replaces === undefined ? {} : { replaces }),
+      // A patient has the number of her account, whatever others call her.
+      ...(replaces !== undefined || id === undefined || type === 'Patient' ? {} : { chosenId: id }),
+    };
+  }
+
+  async #one(request: FhirRequest, type: string, query: string, place: string): Promise<Shown | undefined> {
+    const parameters = new URLSearchParams(query.replace(/^[^?]*\?/, ''));
+    if (parameters.size === 0)
+      throw new FhirError(412, { code: 'invalid', diagnostics: `${place}: the condition is empty` });
+    const { found } = await this.#reading.every(request, type, parameters);
+    if (found.length > 1)
+      throw new FhirError(412, {
+        code: 'multiple-matches',
+        diagnostics: `${place}: more than one ${type} fits the condition`,
+      });
+    return found[0];
+  }
+
+  /** Erased for good by the patient; others mark it as entered in error, and it is seen here no more. */
+  async remove(request: FhirRequest, type: string, id: string): Promise<FhirAnswer> {
+    const { patient, records, draft } = await this.removable(request, type, id);
+    if (draft !== undefined) await this.#writing.write([draft], request);
+    if (records.length > 0)
+      await this.#account.clientFor(patient).erasure.erase(fromHex(patient), records, request);
+    return { status: 204 };
+  }
+
+  /** What a deletion does: nothing when it was deleted before. @throws FhirError for who may not */
+  async removable(
+    request: FhirRequest,
+    type: string,
+    id: string,
+  ): Promise<{ patient: string; records: Uint8Array[]; draft?: Draft }> {
+    request.access.require(type, 'd');
+    const shown = await this.#reading.find(type, id, request).catch((error: unknown) => {
+      if (error instanceof FhirError && error.status === 410) return undefined;
+      throw error;
+    });
+    if (shown === undefined) return { patient: '', records: [] };
+    requireVersion(request.header('if-match'), shown, shown.key);
+    const records = shown.kept.versions.flatMap(({ hit }) => hit?.recordId ?? []);
+    const { patient } = shown;
+    if (patient === toHex(this.#account.clientFor(patient).keys.id) && records.length > 0)
+      return { patient, records };
+    const resource = deleted(shown.resource);
+    if (resource !== undefined)
+      return { patient, records: [], draft: { resource, replaces: shown, place: type } };
+    throw new FhirError(403, {
+      code: 'forbidden',
+      diagnostics: `only the patient deletes a ${type}: it can not be marked as entered in error`,
+    });
+  }
+}
+
+/** @throws FhirError 404 when there is nothing to patch */
+function patchedBy(change: Change, replaces: Shown | undefined, place: string): unknown {
+  if (!('operations' in change)) return change.value;
+  if (replaces === undefined)
+    throw new FhirError(404, { code: 'not-found', diagnostics: `${place}: there is nothing to change` });
+  return patched(replaces.resource, change.operations);
+}
+
+/** @throws FhirError when the caller knows another version than what is there */
+function requireVersion(ifMatch: string | undefined, shown: Shown | undefined, place: string): void {
+  if (ifMatch === undefined) return;
+  const version = shown && etagOf(shown.resource);
+  if (version !== undefined && ifMatch.replace(/^W\//, '').replaceAll('"', '') === version.slice(3, -1))
+    return;
+  throw new FhirError(412, {
+    code: 'conflict',
+    diagnostics: `${place} is at version ${version ?? 'none'}, not ${ifMatch.slice(0, 32)}`,
+  });
+}
+
+export const statusOf = ({ replaces }: Draft, { isKnown }: Written): 200 | 201 =>
+  replaces !== undefined || isKnown ? 200 : 201;
+
+export const locationOf = (base: string, { key, resource }: Shown): string =>
+  `${base}/${key}/_history/${etagOf(resource).slice(3, -1)}`;

@@ -1,0 +1,56 @@
+import type { Resource } from '#client/clinical';
+import type { CallOptions } from '#client/sdk';
+import type { Access } from './auth/access.ts';
+
+/** Who asks, and how long she waits. */
+export type Asker = CallOptions & { readonly access: Access };
+
+/** One call as the router takes it, whatever brought it. */
+export interface FhirRequest {
+  readonly method: string;
+  /** Behind the base, without its slash: `Observation/12`. */
+  readonly path: string;
+  readonly query: URLSearchParams;
+  readonly body: Uint8Array;
+  /** Where this caller reaches the server, for the links in its answer. It can contain the caller's token. */
+  readonly base: string;
+  /** The same address without a token, for everything that is stored or reaches somebody else. */
+  readonly publicBase: string;
+  readonly signal: AbortSignal;
+  /** What the caller may do. */
+  readonly access: Access;
+  readonly header: (name: string) => string | undefined;
+}
+
+export interface FhirAnswer {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly resource?: Resource;
+  /** In place of a resource. */
+  readonly text?: { readonly mediaType: string; readonly content: string | Uint8Array };
+}
+
+export const etagOf = ({ meta }: Resource): string =>
+  `W/"${typeof meta === 'object' && meta !== null && 'versionId' in meta ? String(meta.versionId) : ''}"`;
+
+/** Whether a writer gets back what is there now; who may not read it does not. */
+export const isReturned = (request: FhirRequest, type: string): boolean =>
+  request.access.allows(type, 'r') && !/return\s*=\s*minimal/.test(request.header('prefer') ?? '');
+
+const lastUpdatedOf = ({ meta }: Resource): string =>
+  typeof meta === 'object' && meta !== null && 'lastUpdated' in meta ? String(meta.lastUpdated) : '';
+
+/** A resource with what caches and careful writers need. */
+export const answerWith = (
+  resource: Resource,
+  status = 200,
+  headers: Readonly<Record<string, string>> = {},
+): FhirAnswer => ({
+  status,
+  headers: {
+    etag: etagOf(resource),
+    'last-modified': new Date(lastUpdatedOf(resource)).toUTCString(),
+    ...headers,
+  },
+  resource,
+});

@@ -1,0 +1,104 @@
+import { isObject, textOf } from '#client/clinical';
+import type { JsonObject } from '#client/clinical';
+
+/** Every value at a path of element names; lists are gone through, and `effective` finds `effectiveDateTime`. */
+export function valuesAt(resource: JsonObject, path: string): unknown[] {
+  // Who has no word of it lives: the one parameter that is no element.
+  if (path === 'deceased()') return [isDeceased(resource)];
+  let here: unknown[] = [resource];
+  for (const step of path.split('.')) {
+    const [name = '', system] = step.split(/[[\]]/);
+    here = here.filter(isObject).flatMap((object) => [member(object, name)].flat());
+    if (system !== undefined && system !== '')
+      here = here.filter((value) => isObject(value) && value['system'] === system);
+  }
+  return here.filter((value) => value !== undefined && value !== null);
+}
+
+const isDeceased = ({ deceasedBoolean, deceasedDateTime }: JsonObject): boolean =>
+  deceasedBoolean === true || deceasedDateTime !== undefined;
+
+function member(object: JsonObject, name: string): unknown {
+  if (Object.hasOwn(object, name)) return object[name];
+  // An element of several types is named with its type (`effective[x]`).
+  const typed = CHOICES.find((type) => Object.hasOwn(object, name + type));
+  return typed === undefined ? undefined : object[name + typed];
+}
+
+const CHOICES = ['DateTime', 'Period', 'Date', 'Instant', 'Timing', 'String', 'Age', 'Range'] as const;
+
+export interface TokenValue {
+  readonly system: string | undefined;
+  readonly code: string | undefined;
+  readonly texts: readonly string[];
+}
+
+/** Codes of a concept, coding, identifier, contact, code or boolean. */
+export function tokensOf(value: unknown): TokenValue[] {
+  if (typeof value === 'string' || typeof value === 'boolean')
+    return [{ system: undefined, code: String(value), texts: [] }];
+  if (!isObject(value)) return [];
+  const text = textOf(value['text']);
+  if (Array.isArray(value['coding']) || text !== undefined) {
+    const codings = [value['coding']].flat().flatMap(tokensOf);
+    return text === undefined ? codings : [...codings, { system: undefined, code: undefined, texts: [text] }];
+  }
+  const display = textOf(value['display']);
+  const code = textOf(value['code']) ?? textOf(value['value']);
+  return [{ system: textOf(value['system']), code, texts: display === undefined ? [] : [display] }];
+}
+
+/** Texts of a name, address or plain string. */
+export function textsOf(value: unknown): string[] {
+  if (typeof value === 'string') return [value];
+  if (!isObject(value)) return [];
+  return Object.entries(value).flatMap(([name, child]) =>
+    name === 'use' || name === 'period' || name === 'type'
+      ? []
+      : [child].flat().filter((one) => typeof one === 'string'),
+  );
+}
+
+/** From its first millisecond up to the first that is not part of it. */
+export interface TimeSpan {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+const WRITTEN =
+  /^(\d{4})(?:-(\d{2})(?:-(\d{2})(?:T(\d{2}):(\d{2})(?::(\d{2})(?:\.(\d{1,9}))?)?(Z|[+-]\d{2}:\d{2})?)?)?)?$/;
+
+/** As precise as it was written: a day is a whole day. Without a zone it is UTC. Undefined for what is no date. */
+export function spanOf(text: string): TimeSpan | undefined {
+  const [, year, month, day, hour, minute, second, fraction, zone = 'Z'] = WRITTEN.exec(text) ?? [];
+  if (year === undefined) return undefined;
+  if (hour === undefined) {
+    const [y, m, d] = [Number(year), Number(month ?? 1), Number(day ?? 1)];
+    const fromMs = Date.UTC(y, m - 1, d);
+    const start = new Date(fromMs);
+    if (start.getUTCMonth() !== m - 1 || start.getUTCDate() !== d) return undefined;
+    if (month === undefined) return { fromMs, toMs: Date.UTC(y + 1, 0, 1) };
+    return { fromMs, toMs: day === undefined ? Date.UTC(y, m, 1) : Date.UTC(y, m - 1, d + 1) };
+  }
+  const exact = `${year}-${month}-${day}T${hour}:${minute}:${second ?? '00'}.${(fraction ?? '').padEnd(3, '0').slice(0, 3)}${zone}`;
+  const fromMs = Date.parse(exact);
+  if (Number.isNaN(fromMs)) return undefined;
+  return { fromMs, toMs: fromMs + (second === undefined ? 60_000 : fraction === undefined ? 1000 : 1) };
+}
+
+/** Of a date, period or timing; open ends are infinite. */
+export function spansOf(value: unknown): TimeSpan[] {
+  if (typeof value === 'string') return [spanOf(value)].flatMap((span) => span ?? []);
+  if (!isObject(value)) return [];
+  const [start, end] = [textOf(value['start']), textOf(value['end'])];
+  if (start === undefined && end === undefined)
+    return [value['event'], isObject(value['repeat']) ? value['repeat']['boundsPeriod'] : []]
+      .flat()
+      .flatMap(spansOf);
+  return [
+    {
+      fromMs: (start === undefined ? undefined : spanOf(start)?.fromMs) ?? Number.NEGATIVE_INFINITY,
+      toMs: (end === undefined ? undefined : spanOf(end)?.toMs) ?? Number.POSITIVE_INFINITY,
+    },
+  ];
+}

@@ -1,0 +1,221 @@
+import { isObject, textOf } from '#client/clinical';
+import type { JsonObject } from '#client/clinical';
+import { spanOf, spansOf, textsOf, tokensOf, valuesAt } from './element-values.ts';
+import type { TimeSpan, TokenValue } from './element-values.ts';
+import { numberIn } from '../format/exact-json.ts';
+import { FhirError } from '../fhir-error.ts';
+import type { ParameterKind, SearchParameter } from './parameters.ts';
+
+/** One value of a parameter, ready to be compared with what is at its elements. */
+export type Test = (value: unknown) => boolean;
+
+const PREFIXES = ['eq', 'ne', 'gt', 'lt', 'ge', 'le', 'sa', 'eb', 'ap'] as const;
+type Prefix = (typeof PREFIXES)[number];
+
+export const MODIFIERS: Readonly<Record<ParameterKind, readonly string[]>> = {
+  composite: [],
+  date: ['missing'],
+  number: ['missing'],
+  quantity: ['missing'],
+  reference: ['missing', 'identifier'],
+  string: ['missing', 'exact', 'contains'],
+  token: ['missing', 'text', 'not'],
+  uri: ['missing'],
+};
+
+/** Whether any value at the parameter's elements passes. */
+export const anyAt = (resource: JsonObject, parameter: SearchParameter, test: Test): boolean =>
+  valuesOf(resource, parameter).some(test);
+
+/** What stands at the parameter's elements. */
+export const valuesOf = (resource: JsonObject, { paths, target }: SearchParameter): unknown[] =>
+  paths
+    .flatMap((path) => (path === '' ? [resource] : valuesAt(resource, path)))
+    .filter((value) => target === undefined || mayBe(value, target));
+
+/** What does not say where it leads may lead there. */
+function mayBe(reference: unknown, type: string): boolean {
+  const text = isObject(reference) ? textOf(reference['reference']) : undefined;
+  const [, actual] = /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+(?:\/_history\/[^/]+)?$/.exec(text ?? '') ?? [];
+  return actual === undefined || actual === type;
+}
+
+/** @throws FhirError for a value that is none of its kind */
+export function testOf(parameter: SearchParameter, modifier: string | undefined, text: string): Test {
+  const { kind, name } = parameter;
+  switch (kind) {
+    case 'composite':
+      return compositeTest(parameter, text);
+    case 'token':
+      return modifier === 'text' ? saysTest(text) : tokenTest(text);
+    case 'string':
+      return stringTest(text, modifier);
+    case 'uri':
+      return (value) => value === text;
+    case 'reference':
+      return modifier === 'identifier' ? identifierTest(text) : referenceTest(text);
+    case 'date':
+      return dateTest(name, text);
+    case 'number':
+    case 'quantity':
+      return quantityTest(name, text);
+  }
+}
+
+function compositeTest({ name, parts = [] }: SearchParameter, text: string): Test {
+  const values = text.split('$');
+  if (values.length !== parts.length)
+    throw new FhirError(400, {
+      code: 'value',
+      diagnostics: `${name} takes ${parts.map((part) => part.name).join('$')}, such as 8480-6$gt140`,
+      expression: name,
+    });
+  const tests = parts.map((part, i) => [part, testOf(part, undefined, values[i] ?? '')] as const);
+  return (value) => isObject(value) && tests.every(([part, test]) => anyAt(value, part, test));
+}
+
+const folded = (text: string): string => text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
+
+function tokenTest(text: string): Test {
+  const bar = text.indexOf('|');
+  const [system, code] = bar < 0 ? [undefined, text] : [text.slice(0, bar), text.slice(bar + 1)];
+  const isIt = (token: TokenValue): boolean => {
+    if (token.code === undefined || (code !== '' && token.code !== code)) return false;
+    // A plain code has the system that its element implies.
+    return system === undefined || token.system === undefined || token.system === system;
+  };
+  const isBare = ({ system: own }: TokenValue): boolean => own === undefined;
+  return (value) => tokensOf(value).some((token) => isIt(token) && (system !== '' || isBare(token)));
+}
+
+function saysTest(text: string): Test {
+  const wanted = folded(text);
+  return (value) => tokensOf(value).some(({ texts }) => texts.some((one) => folded(one).includes(wanted)));
+}
+
+function stringTest(text: string, modifier: string | undefined): Test {
+  if (modifier === 'exact') return (value) => textsOf(value).includes(text);
+  const wanted = folded(text);
+  if (modifier === 'contains') return (value) => textsOf(value).some((one) => folded(one).includes(wanted));
+  const begins = (one: string, word: string): boolean =>
+    folded(one).startsWith(word) || folded(one).includes(` ${word}`);
+  // A name is typed as it is said, `luna mccullough`, and lies in parts.
+  const words = wanted.split(/\s+/).filter((word) => word !== '');
+  return (value) => {
+    const texts = textsOf(value);
+    return isObject(value)
+      ? words.every((word) => texts.some((one) => begins(one, word)))
+      : texts.some((one) => begins(one, wanted));
+  };
+}
+
+/** `Type/id` at the end of a reference, wherever its server is. */
+const placeOf = (reference: string): string => reference.split('/').slice(-2).join('/');
+
+function referenceTest(text: string): Test {
+  const wanted = text.includes('/') ? placeOf(text) : undefined;
+  return (value) => {
+    const reference = isObject(value) ? textOf(value['reference']) : textOf(value);
+    if (reference === undefined) return false;
+    return wanted === undefined
+      ? reference === text || reference.endsWith(`/${text}`)
+      : placeOf(reference) === wanted;
+  };
+}
+
+function identifierTest(text: string): Test {
+  const isIt = tokenTest(text);
+  return (value) => isObject(value) && value['identifier'] !== undefined && isIt(value['identifier']);
+}
+
+function prefixed(text: string): [Prefix, string] {
+  const prefix = PREFIXES.find((one) => text.startsWith(one));
+  return prefix === undefined ? ['eq', text] : [prefix, text.slice(2)];
+}
+
+function dateTest(name: string, text: string): Test {
+  const [prefix, written] = prefixed(text);
+  // The plus of a time zone is a space where somebody forgot to encode it.
+  const wanted = spanOf(written.replace(' ', '+'));
+  if (wanted === undefined)
+    throw new FhirError(400, {
+      code: 'value',
+      diagnostics: `${name} takes a date such as ge2026-12-11 or 2026-12-11T08:30:00Z`,
+      expression: name,
+    });
+  return (value) => spansOf(value).some((span) => isDated(prefix, span, wanted));
+}
+
+/** http://hl7.org/fhir/R4/search.html#prefix */
+function isDated(prefix: Prefix, { fromMs, toMs }: TimeSpan, wanted: TimeSpan): boolean {
+  const isWithin = fromMs >= wanted.fromMs && toMs <= wanted.toMs;
+  switch (prefix) {
+    case 'eq':
+      return isWithin;
+    case 'ne':
+      return !isWithin;
+    case 'gt':
+      return toMs > wanted.toMs;
+    case 'lt':
+      return fromMs < wanted.fromMs;
+    // Something that lasts counts from the moment that it begins, and until it ends.
+    case 'ge':
+      return toMs > wanted.fromMs;
+    case 'le':
+      return fromMs < wanted.toMs;
+    case 'sa':
+      return fromMs >= wanted.toMs;
+    case 'eb':
+      return toMs <= wanted.fromMs;
+    case 'ap': {
+      const slackMs = Math.abs(Date.now() - wanted.fromMs) / 10;
+      return fromMs < wanted.toMs + slackMs && toMs > wanted.fromMs - slackMs;
+    }
+  }
+}
+
+function quantityTest(name: string, text: string): Test {
+  const [prefix, written] = prefixed(text);
+  const [number = '', system = '', unit = ''] = written.split('|');
+  const wanted = /^[+-]?\d{1,20}(?:\.\d{1,20})?(?:[eE][+-]?\d{1,3})?$/.test(number)
+    ? Number(number)
+    : undefined;
+  if (wanted === undefined)
+    throw new FhirError(400, {
+      code: 'value',
+      diagnostics: `${name} takes a number such as gt5.4 or 5.4|http://unitsofmeasure.org|mg`,
+      expression: name,
+    });
+  // As exact as it was written: 5.4 is everything from 5.35 up to 5.45.
+  const [mantissa = '', exponent = '0'] = number.toLowerCase().split('e');
+  const half = 10 ** (Number(exponent) - (mantissa.split('.')[1] ?? '').length) / 2;
+  return (value) => {
+    const actual = numberIn(value) ?? (isObject(value) ? numberIn(value['value']) : undefined);
+    if (actual === undefined || !isNumbered(prefix, actual, wanted, half)) return false;
+    if (unit === '' || !isObject(value)) return true;
+    const isUnit = value['code'] === unit || (system === '' && value['unit'] === unit);
+    return isUnit && (system === '' || value['system'] === system);
+  };
+}
+
+function isNumbered(prefix: Prefix, actual: number, wanted: number, half: number): boolean {
+  const isEqual = Math.abs(actual - wanted) <= half;
+  switch (prefix) {
+    case 'eq':
+      return isEqual;
+    case 'ne':
+      return !isEqual;
+    case 'gt':
+    case 'sa':
+      return actual > wanted;
+    case 'lt':
+    case 'eb':
+      return actual < wanted;
+    case 'ge':
+      return actual >= wanted;
+    case 'le':
+      return actual <= wanted;
+    case 'ap':
+      return Math.abs(actual - wanted) <= Math.abs(wanted) / 10;
+  }
+}

@@ -1,0 +1,269 @@
+import type { JsonObject, Resource } from '#client/clinical';
+import { spansOf, tokensOf, textsOf } from './element-values.ts';
+import type { ChartView } from '../account/chart-cache.ts';
+import { anyAt, testOf, valuesOf } from './matchers.ts';
+import { filterOf } from './query-parser.ts';
+import type { Filter, Include, Query } from './query-parser.ts';
+import { parametersOf } from './parameters.ts';
+import type { SearchParameter } from './parameters.ts';
+import { FhirError } from '../fhir-error.ts';
+import type { Shown } from '../account/resource-view.ts';
+
+/** What one answer includes beside its matches. */
+const INCLUDED_MAX = 5_000;
+const ROUNDS_MAX = 5;
+
+export interface Found {
+  readonly matches: readonly Shown[];
+  readonly included: readonly Shown[];
+  readonly total: number;
+  /** What was created later is on none of the pages that follow. */
+  readonly untilMs: number;
+}
+
+type Test = (shown: Shown) => boolean;
+
+/**
+ * Searches what these records hold, as http://hl7.org/fhir/R4/search.html says.
+ * @param others the same question about further types @throws FhirError
+ */
+export function searchIn(
+  views: ReadonlyMap<string, ChartView>,
+  query: Query,
+  others: readonly Query[] = [],
+): Found {
+  const all = [query, ...others];
+  const found = all.flatMap((one) => matchesOf(views, one));
+  const sorted = found.toSorted(orderOf(new Map(all.map(({ type, sort }) => [type, sort]))));
+  const isCounted = query.summary === 'count';
+  const matches = isCounted ? [] : sorted.slice(query.offset, query.offset + query.count);
+  const included = includedBy(views, matches, query);
+  return { matches, included, total: found.length, untilMs: query.untilMs ?? newestMs(found) };
+}
+
+function matchesOf(views: ReadonlyMap<string, ChartView>, { type, filters, untilMs }: Query): Shown[] {
+  const tests = filters.map((filter) => testOfFilter(views, filter));
+  const all = [...views.values()].flatMap(({ byType }) => byType.get(type) ?? []);
+  return (views.size > 1 ? onceEach(all) : all).filter(
+    (shown) => shown.createdMs <= (untilMs ?? Number.POSITIVE_INFINITY) && tests.every((test) => test(shown)),
+  );
+}
+
+/** What is about nobody can lie in several records under one id: the newest counts. */
+function onceEach(all: readonly Shown[]): Shown[] {
+  const byKey = new Map<string, Shown>();
+  for (const shown of all) {
+    const other = byKey.get(shown.key);
+    if (other === undefined || other.updatedMs < shown.updatedMs) byKey.set(shown.key, shown);
+  }
+  return [...byKey.values()];
+}
+
+export const newestMs = (all: readonly Shown[]): number =>
+  all.reduce((max, { createdMs }) => Math.max(max, createdMs), 0);
+
+/** The resource that a reference of this record leads to. */
+const followed = (
+  views: ReadonlyMap<string, ChartView>,
+  from: Shown,
+  reference: unknown,
+): Shown | undefined => {
+  const key =
+    typeof reference === 'object' && reference !== null && 'reference' in reference
+      ? reference.reference
+      : undefined;
+  const there = typeof key === 'string' ? views.get(from.patient)?.byKey.get(key) : undefined;
+  return there?.isDeleted === true ? undefined : there;
+};
+
+const referencesOf = ({ resource }: Shown, parameter: SearchParameter): unknown[] =>
+  valuesOf(resource, parameter);
+
+function testOfFilter(views: ReadonlyMap<string, ChartView>, filter: Filter): Test {
+  const { parameter, modifier, target, chained, values } = filter;
+  if (modifier === 'missing') {
+    const isWanted = values[0] === 'true';
+    return ({ resource }) => anyAt(resource, parameter, () => true) !== isWanted;
+  }
+  if (chained !== undefined)
+    return filter.from === undefined
+      ? chainTest(views, parameter, target, chained)
+      : reverseTest(views, parameter, filter.from, chained);
+  const tests = values.map((value) =>
+    testOf(parameter, modifier, target === undefined || value.includes('/') ? value : `${target}/${value}`),
+  );
+  const isMet: Test = ({ resource }) => tests.some((test) => anyAt(resource, parameter, test));
+  return modifier === 'not' ? (shown) => !isMet(shown) : isMet;
+}
+
+function chainTest(
+  views: ReadonlyMap<string, ChartView>,
+  parameter: SearchParameter,
+  target: string | undefined,
+  { name, value }: { name: string; value: string },
+): Test {
+  const byType = new Map<string, Test | undefined>();
+  const testFor = (type: string): Test | undefined => {
+    if (!byType.has(type)) {
+      const filter = filterOf(type, name, value, 1);
+      byType.set(type, filter && testOfFilter(views, filter));
+    }
+    return byType.get(type);
+  };
+  if (target !== undefined && testFor(target) === undefined)
+    throw new FhirError(400, {
+      code: 'invalid',
+      diagnostics: `${target} is not searched by ${name.slice(0, 64)}`,
+    });
+  return (shown) =>
+    referencesOf(shown, parameter).some((reference) => {
+      const other = followed(views, shown, reference);
+      if (other === undefined) return false;
+      const { resourceType } = other.resource;
+      return (target === undefined || target === resourceType) && testFor(resourceType)?.(other) === true;
+    });
+}
+
+/** Whether something of the type `from` that refers to a resource passes. */
+function reverseTest(
+  views: ReadonlyMap<string, ChartView>,
+  parameter: SearchParameter,
+  from: string,
+  { name, value }: { name: string; value: string },
+): Test {
+  const filter = filterOf(from, name, value, 1);
+  if (filter === undefined)
+    throw new FhirError(400, {
+      code: 'invalid',
+      diagnostics: `${from} is not searched by ${name.slice(0, 64)}`,
+    });
+  const test = testOfFilter(views, filter);
+  const referred = [...views.values()]
+    .flatMap(({ byType }) => byType.get(from) ?? [])
+    .filter(test)
+    .flatMap((shown) => referencesOf(shown, parameter).map((to) => followed(views, shown, to)));
+  const found = new Set(referred);
+  return (shown) => found.has(shown);
+}
+
+/** The newest first, unless something else is asked for; always the same order for the same record. */
+function orderOf(sorts: ReadonlyMap<string, Query['sort']>): (a: Shown, b: Shown) => number {
+  const sortOf = ({ resource }: Shown): Query['sort'] => sorts.get(resource.resourceType) ?? [];
+  const keys = new Map<Shown, (number | string)[]>();
+  const keysOf = (shown: Shown): (number | string)[] => {
+    const known = keys.get(shown);
+    if (known !== undefined) return known;
+    const made = sortOf(shown).map(({ parameter, isDescending }) =>
+      sortKey(shown.resource, parameter, isDescending),
+    );
+    keys.set(shown, made);
+    return made;
+  };
+  return (a, b) => {
+    const [keysA, keysB] = [keysOf(a), keysOf(b)];
+    for (const [i, { isDescending }] of sortOf(a).entries()) {
+      const [keyA = '', keyB = ''] = [keysA[i], keysB[i]];
+      if (keyA === keyB) continue;
+      // What has no value stands last either way.
+      if (keyA === '' || keyB === '') return keyA === '' ? 1 : -1;
+      return keyA < keyB === isDescending ? 1 : -1;
+    }
+    return b.createdMs - a.createdMs || (a.key < b.key ? -1 : 1);
+  };
+}
+
+function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending: boolean): number | string {
+  const { kind } = parameter;
+  const values = valuesOf(resource, parameter);
+  if (kind === 'date') {
+    const times = values.flatMap(spansOf).map(({ fromMs, toMs }) => (isDescending ? toMs : fromMs));
+    return times.length === 0 ? '' : isDescending ? Math.max(...times) : Math.min(...times);
+  }
+  const texts = values.flatMap((value) =>
+    kind === 'token' ? tokensOf(value).flatMap(({ code }) => code ?? []) : textsOf(value),
+  );
+  return texts.toSorted()[0]?.toLowerCase() ?? '';
+}
+
+function includedBy(views: ReadonlyMap<string, ChartView>, matches: readonly Shown[], query: Query): Shown[] {
+  const seen = new Set(matches);
+  const included: Shown[] = [];
+  let fresh = matches;
+  for (let round = 0; round < ROUNDS_MAX && fresh.length > 0; round += 1) {
+    const isAsked = ({ isRepeated }: Include): boolean => round === 0 || isRepeated;
+    const next = [
+      ...fresh.flatMap((shown) => referred(views, shown, query.includes.filter(isAsked))),
+      ...referring(views, fresh, query.reverse.filter(isAsked)),
+    ];
+    fresh = [...new Set(next)].filter((shown) => !seen.has(shown));
+    for (const shown of fresh) seen.add(shown);
+    included.push(...fresh);
+    if (included.length > INCLUDED_MAX)
+      throw new FhirError(400, {
+        code: 'too-costly',
+        diagnostics: 'too much is included: take a smaller _count',
+      });
+  }
+  return included;
+}
+
+const parametersFor = ({ source, parameter }: Include): SearchParameter[] =>
+  [...parametersOf(source).values()].filter(
+    ({ name, kind }) => kind === 'reference' && (parameter === '*' || parameter === name),
+  );
+
+function referred(
+  views: ReadonlyMap<string, ChartView>,
+  shown: Shown,
+  includes: readonly Include[],
+): Shown[] {
+  return includes
+    .filter(({ source }) => source === shown.resource.resourceType)
+    .flatMap((include) =>
+      parametersFor(include)
+        .flatMap((parameter) => referencesOf(shown, parameter))
+        .flatMap((reference) => followed(views, shown, reference) ?? [])
+        .filter(({ resource }) => include.target === undefined || resource.resourceType === include.target),
+    );
+}
+
+function referring(
+  views: ReadonlyMap<string, ChartView>,
+  to: readonly Shown[],
+  includes: readonly Include[],
+): Shown[] {
+  const wanted = new Set(to);
+  return includes.flatMap((include) => {
+    const parameters = parametersFor(include);
+    return [...new Set(to.map(({ patient }) => patient))]
+      .flatMap((patient) => views.get(patient)?.byType.get(include.source) ?? [])
+      .filter((shown) =>
+        parameters.some((parameter) =>
+          referencesOf(shown, parameter).some((reference) => {
+            const other = followed(views, shown, reference);
+            return other !== undefined && wanted.has(other);
+          }),
+        ),
+      );
+  });
+}
+
+/** A part of a resource; marked, so that nobody takes it for the whole and writes it back. */
+export function partOf(
+  resource: Resource,
+  { summary, elements }: Pick<Query, 'summary' | 'elements'>,
+): Resource {
+  if (summary === 'false' && elements.length === 0) return resource;
+  const meta = resource['meta'] as JsonObject;
+  const tag = { system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue', code: 'SUBSETTED' };
+  const marked = { ...meta, tag: [...[meta['tag'] ?? []].flat(), tag] };
+  const { text: _, ...withoutText } = resource;
+  if (elements.length === 0 && summary !== 'text') return { ...withoutText, meta: marked } as Resource;
+  const kept = new Set([
+    'resourceType',
+    'id',
+    ...(summary === 'text' ? ['text', 'status', 'code'] : elements),
+  ]);
+  const entries = Object.entries(resource).filter(([name]) => kept.has(name));
+  return { ...Object.fromEntries(entries), resourceType: resource.resourceType, meta: marked };
+}

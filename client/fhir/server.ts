@@ -1,0 +1,214 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { ClientError } from '#client/sdk';
+import { jsonOfXml } from '#client/clinical';
+import { LocalServer, readBody } from '../local-server.ts';
+import { Access } from './auth/access.ts';
+import type { FhirAnswer, FhirRequest } from './request-response.ts';
+import { FhirError, outcomeOf } from './fhir-error.ts';
+import type { RegisteredClient } from './auth/registered-clients.ts';
+import { Router } from './router.ts';
+import { SignIn } from './auth/oauth-server.ts';
+import { encodeXml, isXmlAlone } from './format/xml-encoder.ts';
+
+/** Of one call, which is several Bundles of a laboratory or one large document. */
+export const BODY_BYTES_MAX = 32 * 1024 * 1024;
+const CONNECTIONS_MAX = 256;
+const REQUEST_TIMEOUT_MS = 60_000;
+const HOST = /^[A-Za-z0-9.-]{1,253}(?::\d{1,5})?$|^\[[0-9a-f:]{2,45}\](?::\d{1,5})?$/;
+/** The token may stand in the address: for programs that can be told where a server is, and nothing more. */
+const PATH = /^(?:\/([^/]{32,256}))?\/fhir(?:\/(.*))?$/;
+
+/** Browser programs may call from anywhere: what lets them in is the token, never who or where they are. */
+const CROSS_ORIGIN = {
+  'access-control-allow-origin': '*',
+  'access-control-allow-methods': 'GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS',
+  'access-control-allow-headers':
+    'accept, authorization, cache-control, content-type, if-match, if-none-exist, if-none-match, prefer, x-requested-with, x-security-context',
+  'access-control-expose-headers': 'content-location, etag, last-modified, location',
+  'access-control-max-age': '86400',
+};
+
+export interface FhirServerInit {
+  readonly router: Router;
+  /** 0 for any. */
+  readonly port: number;
+  /** 32 random bytes or more, as text. */
+  readonly token: string;
+  /** Programs that sign in by themselves, or are let in by a person. */
+  readonly clients?: readonly RegisteredClient[];
+  /** Where callers reach it, when that is not where it listens: behind a proxy. */
+  readonly url?: string;
+  /** Told of what is nobody's fault outside; without a word of a request. */
+  onFailure(error: unknown): void;
+}
+
+/** The router over HTTP, on this machine alone: others come through a proxy with TLS. */
+export class FhirServer extends LocalServer {
+  readonly #init: FhirServerInit;
+  readonly #signIn: SignIn;
+
+  constructor(init: FhirServerInit) {
+    super({ port: init.port, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
+    this.#init = init;
+    const { clients = [], url, router, token } = init;
+    this.#signIn = new SignIn({
+      clients,
+      url,
+      token,
+      patients: (request) => router.patients(request),
+      holder: (request) => router.holder(request),
+    });
+    router.startNotifying(this.#signIn);
+  }
+
+  protected async serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
+    const gone = new AbortController();
+    const isXml = isXmlAlone(acceptedBy(incoming));
+    response.on('close', () => gone.abort());
+    try {
+      if (incoming.method === 'OPTIONS') return void response.writeHead(204, CROSS_ORIGIN).end();
+      const request = await this.#requestOf(incoming, gone.signal);
+      const answered = SignIn.isPublic(request)
+        ? this.#signIn.answer(request)
+        : this.#init.router.answer(request);
+      send(response, request, { ...(await answered), isXml });
+    } catch (error) {
+      if (gone.signal.aborted) return;
+      const refused = error instanceof FhirError ? error : refusalOf(error);
+      if (refused.status >= 500) this.#init.onFailure(error);
+      const { status, issues, headers } = refused;
+      send(
+        response,
+        { method: incoming.method ?? '' },
+        { status, headers, resource: outcomeOf(issues), isXml },
+      );
+      // The rest of an enormous body is not read to its end.
+      if (!incoming.complete) incoming.destroy();
+    }
+  }
+
+  async #requestOf(incoming: IncomingMessage, signal: AbortSignal): Promise<FhirRequest> {
+    const { host = '' } = incoming.headers;
+    const url = URL.parse(incoming.url ?? '', 'http://host');
+    if (url === null || !HOST.test(host))
+      throw new FhirError(400, { code: 'invalid', diagnostics: 'this is no address' });
+    const [whole, inPath, rest = ''] = PATH.exec(url.pathname) ?? [];
+    if (whole === undefined)
+      throw new FhirError(404, {
+        code: 'not-found',
+        diagnostics: 'the address of this server ends with /fhir',
+      });
+    const path = rest.replace(/^\/+|\/+$/g, '');
+    const method = incoming.method ?? '';
+    const header = (name: string): string | undefined => [incoming.headers[name]].flat()[0];
+    const token = inPath ?? (header('authorization') ?? '').replace(/^Bearer +/i, '');
+    const isPublic = Router.isPublic({ method, path }) || SignIn.isPublic({ path });
+    const access = isPublic && inPath === undefined ? Access.none : this.#accessOf(token);
+    if (!path.startsWith('Binary/')) checkFormat(acceptedBy(incoming));
+    const publicBase = this.#init.url ?? `http://${host}/fhir`;
+    const base = inPath === undefined ? publicBase : publicBase.replace(/\/fhir$/, `/${inPath}/fhir`);
+    const body = await readBody(incoming, BODY_BYTES_MAX);
+    if (body === undefined)
+      throw new FhirError(413, { code: 'too-long', diagnostics: `at most ${BODY_BYTES_MAX} bytes` });
+    const request = {
+      method,
+      path: decoded(path),
+      query: url.searchParams,
+      body,
+      base,
+      publicBase,
+      signal,
+      access,
+      header,
+    };
+    return isResourceInXml(request) ? await inJson(request) : request;
+  }
+
+  #accessOf(token: string): Access {
+    const access = this.#signIn.accessOf(token);
+    if (access !== undefined) return access;
+    throw new FhirError(
+      401,
+      { code: 'login', diagnostics: 'Authorization: Bearer <token> is missing or wrong' },
+      { 'www-authenticate': 'Bearer' },
+    );
+  }
+}
+
+function decoded(path: string): string {
+  try {
+    return decodeURIComponent(path);
+  } catch {
+    throw new FhirError(400, { code: 'invalid', diagnostics: 'this is no address' });
+  }
+}
+
+/** The form that a caller wants, as the address or else the header says. */
+const acceptedBy = ({ url = '', headers }: IncomingMessage): string =>
+  URL.parse(url, 'http://host')?.searchParams.get('_format') ?? headers.accept ?? '';
+
+/** A file can be any XML; a resource that comes so says it. */
+const isResourceInXml = ({ path, body, header }: FhirRequest): boolean =>
+  body.length > 0 &&
+  (path.startsWith('Binary') ? /fhir\+xml/i : /\bxml\b/i).test(header('content-type') ?? '');
+
+/** @throws FhirError 400 */
+async function inJson(request: FhirRequest): Promise<FhirRequest> {
+  try {
+    const body = await jsonOfXml([request.body]);
+    const header: FhirRequest['header'] = (name) =>
+      name === 'content-type' ? 'application/fhir+json' : request.header(name);
+    return { ...request, body, header };
+  } catch {
+    throw new FhirError(400, { code: 'structure', diagnostics: 'the body is no XML' });
+  }
+}
+
+/** @throws FhirError 406 for who takes nothing but another form */
+function checkFormat(accepted: string): void {
+  const isTaken = accepted === '' || /json|xml|\*\/\*|application\/\*|html/i.test(accepted);
+  if (!isTaken)
+    throw new FhirError(406, {
+      code: 'not-supported',
+      diagnostics: 'this server answers as application/fhir+json or application/fhir+xml',
+    });
+}
+
+/** What the network said, in words that hold nothing of a record. */
+function refusalOf(error: unknown): FhirError {
+  const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';
+  if (code === 'no-access')
+    return new FhirError(403, {
+      code: 'forbidden',
+      diagnostics: 'this account has no keys for records of this kind and month',
+    });
+  const isAway =
+    error instanceof ClientError && ['unreachable', 'timed-out', 'unavailable', 'no-quorum'].includes(code);
+  return isAway
+    ? new FhirError(
+        503,
+        { code: 'transient', diagnostics: `the network does not answer (${code}): try again` },
+        { 'retry-after': '5' },
+      )
+    : new FhirError(500, { code: 'exception', diagnostics: `this failed here: ${code}` });
+}
+
+function send(
+  response: ServerResponse,
+  { method }: Pick<FhirRequest, 'method'>,
+  answer: FhirAnswer & { readonly isXml: boolean },
+): void {
+  const { resource, isXml } = answer;
+  const { mediaType, content: text } = answer.text ?? {
+    mediaType: `application/fhir+${isXml ? 'xml' : 'json'}; charset=utf-8`,
+    content: resource === undefined ? '' : isXml ? encodeXml(resource) : JSON.stringify(resource),
+  };
+  response.writeHead(answer.status, {
+    ...CROSS_ORIGIN,
+    'cache-control': 'no-store',
+    ...(text === '' ? {} : { 'content-type': mediaType }),
+    ...(answer.status === 304 ? {} : { 'content-length': Buffer.byteLength(text) }),
+    ...answer.headers,
+  });
+  response.end(method === 'HEAD' ? undefined : text);
+}

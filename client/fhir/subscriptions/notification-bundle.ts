@@ -1,0 +1,81 @@
+import type { Resource } from '#client/clinical';
+import type { Shown } from '../account/resource-view.ts';
+import { TOPIC } from './subscription-parser.ts';
+import type { SubscriptionPlan } from './subscription-parser.ts';
+
+const PROFILE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
+
+export interface Notified {
+  /** Address of the Subscription. */
+  readonly subscription: string;
+  readonly status: 'requested' | 'active' | 'error' | 'off';
+  /** Events since it began. */
+  readonly count: number;
+}
+
+export type NotificationKind = 'handshake' | 'event-notification' | 'query-status';
+
+/** http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition/backport-subscription-status-r4 */
+export function statusOf(
+  { subscription, status, count }: Notified,
+  kind: NotificationKind,
+  events: readonly object[] = [],
+): Resource {
+  return {
+    resourceType: 'Parameters',
+    id: crypto.randomUUID(),
+    meta: { profile: [`${PROFILE}/backport-subscription-status-r4`] },
+    parameter: [
+      { name: 'subscription', valueReference: { reference: subscription } },
+      { name: 'topic', valueCanonical: TOPIC },
+      { name: 'status', valueCode: status },
+      { name: 'type', valueCode: kind },
+      { name: 'events-since-subscription-start', valueString: String(count) },
+      ...events,
+    ],
+  };
+}
+
+/** What is sent to a subscriber: its state first, then as much of each event as it asked for. */
+export function notificationOf(
+  base: string,
+  notified: Notified,
+  kind: NotificationKind,
+  { content, changed = [] }: { content: SubscriptionPlan['content']; changed?: readonly Shown[] },
+): Resource {
+  const first = notified.count - changed.length + 1;
+  const events = changed.map(({ key, updatedMs }, i) => ({
+    name: 'notification-event',
+    part: [
+      { name: 'event-number', valueString: String(first + i) },
+      { name: 'timestamp', valueInstant: new Date(updatedMs).toISOString() },
+      ...(content === 'empty' ? [] : [{ name: 'focus', valueReference: { reference: `${base}/${key}` } }]),
+    ],
+  }));
+  const status = statusOf(notified, kind, events);
+  const entryOf = ({ key, resource, kept }: Shown): object => ({
+    fullUrl: `${base}/${key}`,
+    ...(content === 'full-resource' ? { resource } : {}),
+    request:
+      kept.versions.length === 1
+        ? { method: 'POST', url: resource.resourceType }
+        : { method: 'PUT', url: key },
+    response: { status: kept.versions.length === 1 ? '201' : '200' },
+  });
+  return {
+    resourceType: 'Bundle',
+    id: crypto.randomUUID(),
+    meta: { profile: [`${PROFILE}/backport-subscription-notification-r4`] },
+    type: 'history',
+    timestamp: new Date().toISOString(),
+    entry: [
+      {
+        fullUrl: `urn:uuid:${String(status['id'])}`,
+        resource: status,
+        request: { method: 'GET', url: `${notified.subscription}/$status` },
+        response: { status: '200' },
+      },
+      ...(content === 'empty' ? [] : changed.map(entryOf)),
+    ],
+  };
+}

@@ -1,0 +1,309 @@
+import { randomUUID } from 'node:crypto';
+import { isObject } from '#client/clinical';
+import type { Resource } from '#client/clinical';
+import { Access } from '../auth/access.ts';
+import type { Account } from '../account/account.ts';
+import { parseBody } from '../write/resource-draft.ts';
+import { answerWith } from '../request-response.ts';
+import type { FhirAnswer, FhirRequest } from '../request-response.ts';
+import { FhirError } from '../fhir-error.ts';
+import { notificationOf, statusOf } from './notification-bundle.ts';
+import type { Notified } from './notification-bundle.ts';
+import type { Reading } from '../handlers/read-handlers.ts';
+import { searchIn } from '../search/search.ts';
+import type { Shown } from '../account/resource-view.ts';
+import { planOf, requestedEndMs } from './subscription-parser.ts';
+import type { SubscriptionPlan } from './subscription-parser.ts';
+import { readSubscriptions } from './subscription-store.ts';
+import type { Kept, SubscriptionStore } from './subscription-store.ts';
+
+const SUBSCRIPTIONS_MAX = 100;
+const LIFETIME_MS_MAX = 365 * 24 * 60 * 60_000;
+const POLL_MS = 10_000;
+const ANSWER_MS_MAX = 10_000;
+const ANSWER_MS_MAX_AT_END = 2_000;
+/** Of one notification. */
+const EVENTS_MAX = 100;
+
+/** Knows who is still allowed in. */
+export interface Authority {
+  readonly owner: Access;
+  /** What is left today of access that was granted earlier; undefined when its principal is gone. */
+  remaining(granted: Access): Access | undefined;
+}
+
+/** Why a subscription gets no more notifications. */
+type OffReason = 'ended' | 'subscriber-removed' | 'endpoint-not-allowed';
+
+export interface SubscriptionsInit {
+  readonly account: Account;
+  readonly reading: Reading;
+  /** To which notifications may go, besides this machine. */
+  readonly origins?: readonly string[] | undefined;
+  readonly store?: SubscriptionStore | undefined;
+  readonly pollMs?: number | undefined;
+  /** Called once for each subscription that stops without being deleted by a caller. */
+  readonly onOff?: ((id: string, reason: OffReason) => void) | undefined;
+  onFailure(error: unknown): void;
+}
+
+/** Tells other programs what is new in the records, each thing until it is taken. */
+export class Subscriptions {
+  readonly #init: SubscriptionsInit;
+  readonly #all = new Map<string, Kept>();
+  readonly #stopped = new AbortController();
+  readonly #cut = new AbortController();
+  /** Subscriptions for which `onOff` was called. */
+  readonly #reported = new WeakSet<Kept>();
+  #authority: Authority | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  /** Block time at which there was nothing more to tell. */
+  #seenMs = 0;
+  #turn: Promise<void> = Promise.resolve();
+
+  constructor(init: SubscriptionsInit) {
+    this.#init = init;
+  }
+
+  /** Loads what was stored and starts delivering. */
+  start(authority: Authority): void {
+    const { store } = this.#init;
+    this.#authority = authority;
+    const stored = store && readSubscriptions(store, authority.owner.principal, Date.now() + LIFETIME_MS_MAX);
+    for (const kept of stored ?? []) this.#all.set(kept.id, kept);
+    clearTimeout(this.#timer);
+    this.#wait();
+  }
+
+  /** http://hl7.org/fhir/R4/subscription.html: created, read, listed and deleted. @throws FhirError */
+  async answer(request: FhirRequest): Promise<FhirAnswer> {
+    const { method, access, path, base } = request;
+    const [, id, what, ...rest] = path.split('/');
+    if (method === 'POST' && id === undefined) return await this.#create(request);
+    if (id === undefined) {
+      access.require('Subscription', 's');
+      const entry = [...this.#all.values()]
+        .filter((kept) => belongsTo(kept, access))
+        .map((kept) => ({
+          fullUrl: addressOf(base, kept),
+          resource: this.#shown(kept),
+          search: { mode: 'match' },
+        }));
+      return {
+        status: 200,
+        resource: { resourceType: 'Bundle', type: 'searchset', total: entry.length, entry },
+      };
+    }
+    access.require('Subscription', method === 'DELETE' ? 'd' : 'r');
+    const kept = this.#all.get(id);
+    if (kept === undefined || !belongsTo(kept, access) || rest.length > 0)
+      throw new FhirError(404, { code: 'not-found', diagnostics: 'there is no such subscription' });
+    if (method === 'DELETE' && what === undefined) {
+      this.#all.delete(id);
+      this.#keep();
+      return { status: 204 };
+    }
+    if (method !== 'GET' || (what !== undefined && what !== '$status'))
+      throw new FhirError(405, {
+        code: 'not-supported',
+        diagnostics: 'a subscription is created, read and deleted',
+      });
+    if (what === undefined) return answerWith(this.#shown(kept));
+    const resource = statusOf({ ...notifiedOf(kept), status: this.#statusOf(kept) }, 'query-status');
+    const entry = [{ fullUrl: `urn:uuid:${String(resource['id'])}`, resource, search: { mode: 'match' } }];
+    return { status: 200, resource: { resourceType: 'Bundle', type: 'searchset', total: 1, entry } };
+  }
+
+  async #create(request: FhirRequest): Promise<FhirAnswer> {
+    request.access.require('Subscription', 'c', 'r');
+    const resource = { ...parseBody(request.body), resourceType: 'Subscription' as const };
+    const plan = planOf(resource, this.#init.origins ?? []);
+    const { principal } = request.access;
+    const endMs = Math.min(requestedEndMs(resource), principal.endMs ?? Date.now() + LIFETIME_MS_MAX);
+    if (this.#all.size >= SUBSCRIPTIONS_MAX)
+      throw new FhirError(429, {
+        code: 'throttled',
+        diagnostics: `at most ${SUBSCRIPTIONS_MAX} subscriptions`,
+      });
+    const kept: Kept = {
+      id: randomUUID(),
+      resource,
+      base: request.publicBase,
+      principal,
+      scopes: request.access.scopes,
+      ...(request.access.patient === undefined ? {} : { patient: request.access.patient }),
+      sinceMs: await this.#init.account.ledgerTimeMs(request),
+      endMs,
+      told: {},
+      count: 0,
+      status: 'requested',
+    };
+    // Who does not answer now is asked again with what comes.
+    kept.status = (await this.#send(kept, plan, [])) ? 'active' : 'error';
+    this.#all.set(kept.id, kept);
+    this.#keep();
+    return answerWith(this.#shown(kept), 201, { location: addressOf(request.base, kept) });
+  }
+
+  /** Ends with the process; what was not taken is sent when the next one starts. */
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    clearTimeout(this.#timer);
+    // Who is being told may still say that she has it; else she would hear it twice.
+    const cut = setTimeout(() => this.#cut.abort(), ANSWER_MS_MAX_AT_END);
+    await this.#turn;
+    clearTimeout(cut);
+  }
+
+  #wait(): void {
+    if (this.#stopped.signal.aborted) return;
+    this.#timer = setTimeout(() => {
+      this.#turn = this.#tellAll()
+        .catch((error: unknown) => {
+          this.#seenMs = 0;
+          if (!this.#stopped.signal.aborted) this.#init.onFailure(error);
+        })
+        .finally(() => this.#wait());
+    }, this.#init.pollMs ?? POLL_MS);
+    this.#timer.unref();
+  }
+
+  async #tellAll(): Promise<void> {
+    const all = [...this.#all.values()].filter((kept) => this.#review(kept));
+    if (all.length === 0) return;
+    const headMs = await this.#init.account.ledgerTimeMs({ signal: this.#stopped.signal });
+    if (headMs === this.#seenMs && all.every(({ status }) => status === 'active')) return;
+    this.#seenMs = headMs;
+    for (const kept of all) {
+      if (this.#stopped.signal.aborted) return;
+      await this.#tell(kept);
+    }
+  }
+
+  /** What may be delivered to a subscription now, or why nothing may. */
+  #allowed(kept: Kept): { plan: SubscriptionPlan; access: Access } | OffReason {
+    if (Date.now() >= kept.endMs) return 'ended';
+    const access = this.#authority?.remaining(new Access(kept.scopes, kept.patient, kept.principal));
+    if (!access?.allows('Subscription', 'c')) return 'subscriber-removed';
+    try {
+      return { plan: planOf(kept.resource, this.#init.origins ?? []), access };
+    } catch (error) {
+      if (error instanceof FhirError) return 'endpoint-not-allowed';
+      throw error;
+    }
+  }
+
+  /** Whether a subscription is still on. Reports it if not, and deletes it if it can never resume. */
+  #review(kept: Kept): boolean {
+    const allowed = this.#allowed(kept);
+    if (typeof allowed !== 'string') return true;
+    if (!this.#reported.has(kept)) this.#init.onOff?.(kept.id, allowed);
+    this.#reported.add(kept);
+    if (allowed === 'ended' || kept.principal.kind === 'app') {
+      this.#all.delete(kept.id);
+      this.#keep();
+    }
+    return false;
+  }
+
+  #statusOf(kept: Kept): Notified['status'] {
+    return typeof this.#allowed(kept) === 'string' ? 'off' : kept.status;
+  }
+
+  /** Without the headers: a receiver's password is not for whoever lists subscriptions. */
+  #shown(kept: Kept): Resource {
+    const { id, resource, sinceMs } = kept;
+    const { header: _, ...channel } = isObject(resource['channel']) ? resource['channel'] : {};
+    const meta = { versionId: '1', lastUpdated: new Date(sinceMs).toISOString() };
+    const end = new Date(kept.endMs).toISOString();
+    return { ...resource, id, meta, status: this.#statusOf(kept), end, channel };
+  }
+
+  async #tell(kept: Kept): Promise<void> {
+    const { account, reading } = this.#init;
+    const allowed = this.#allowed(kept);
+    if (typeof allowed === 'string') return;
+    const { plan, access } = allowed;
+    const asker = { access, signal: this.#stopped.signal };
+    for (const patient of await account.patients(asker)) {
+      const view = await reading.recordOf(asker, patient).catch(unlessRefused);
+      // What may be missing now would be older than what was told by then.
+      if (view === undefined || !(view.isComplete || view.lacksKeys === true)) continue;
+      const sinceMs = kept.told[patient] ?? kept.sinceMs;
+      const fits =
+        plan.filters.length === 0
+          ? view.all
+          : plan.filters.flatMap(
+              (query) => searchIn(new Map([[patient, view]]), { ...query, count: view.all.length }).matches,
+            );
+      const changed = [...new Set(fits)]
+        .filter(({ updatedMs }) => updatedMs > sinceMs)
+        .toSorted((a, b) => a.updatedMs - b.updatedMs);
+      for (const some of blocksOf(changed)) {
+        // It can end or be deleted while earlier notifications are on their way.
+        if (this.#stopped.signal.aborted || !this.#all.has(kept.id) || !this.#review(kept)) return;
+        const isReported = await reading.report(some, asker).then(() => true, unlessRefused);
+        if (isReported !== true) break;
+        kept.count += some.length;
+        const isTaken = await this.#send(kept, plan, some);
+        if (isTaken) kept.told[patient] = some.at(-1)?.updatedMs ?? sinceMs;
+        else kept.count -= some.length;
+        kept.status = isTaken ? 'active' : 'error';
+        this.#keep();
+        if (!isTaken) return;
+      }
+    }
+  }
+
+  async #send(kept: Kept, plan: SubscriptionPlan, changed: readonly Shown[]): Promise<boolean> {
+    const kind = changed.length === 0 ? 'handshake' : 'event-notification';
+    const body = notificationOf(kept.base, notifiedOf(kept), kind, { content: plan.content, changed });
+    try {
+      const answer = await fetch(plan.endpoint, {
+        method: 'POST',
+        headers: { ...plan.headers, 'content-type': 'application/fhir+json' },
+        body: JSON.stringify(body),
+        redirect: 'error',
+        signal: AbortSignal.any([this.#cut.signal, AbortSignal.timeout(ANSWER_MS_MAX)]),
+      });
+      await answer.body?.cancel();
+      return answer.ok;
+    } catch {
+      return false;
+    }
+  }
+
+  #keep(): void {
+    this.#init.store?.write([...this.#all.values()]);
+  }
+}
+
+/** A patient whose record is not served just now must not hold up the notifications about others. */
+function unlessRefused(error: unknown): undefined {
+  if (error instanceof FhirError) return undefined;
+  throw error;
+}
+
+/** What came in one block has one time, so it is told together. */
+function blocksOf(changed: readonly Shown[]): Shown[][] {
+  const parts: Shown[][] = [];
+  for (const shown of changed) {
+    const part = parts.at(-1);
+    const isFull =
+      part !== undefined && part.length >= EVENTS_MAX && part.at(-1)?.updatedMs !== shown.updatedMs;
+    if (part === undefined || isFull) parts.push([shown]);
+    else part.push(shown);
+  }
+  return parts;
+}
+
+const addressOf = (base: string, { id }: Kept): string => `${base}/Subscription/${id}`;
+const notifiedOf = (kept: Kept): Notified => ({
+  subscription: addressOf(kept.base, kept),
+  status: kept.status,
+  count: kept.count,
+});
+
+/** The holder of the server's token manages all subscriptions; everybody else sees only their own. */
+const belongsTo = ({ principal }: Kept, { principal: caller }: Access): boolean =>
+  caller.kind === 'owner' || (caller.kind === principal.kind && caller.id === principal.id);

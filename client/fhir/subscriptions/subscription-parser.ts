@@ -1,0 +1,92 @@
+import { isLoopback } from '#client/sdk';
+import { isObject, objectsOf, textOf } from '#client/clinical';
+import type { JsonObject, Resource } from '#client/clinical';
+import { spanOf } from '../search/element-values.ts';
+import { FhirError } from '../fhir-error.ts';
+import { isType } from '../search/parameters.ts';
+import { parseQuery } from '../search/query-parser.ts';
+import type { Query } from '../search/query-parser.ts';
+
+/** What is new in a record, or has a new version: the one topic that there is. */
+export const TOPIC = 'urn:phr-mesh:topic:record-changed';
+const GUIDE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
+const CONTENTS = ['empty', 'id-only', 'full-resource'] as const;
+const FILTERS_MAX = 16;
+const HEADERS_MAX = 8;
+/** What a receiver can ask to be sent, so that it knows who calls. */
+const HEADER = /^(authorization|x-[a-z0-9-]{1,64}): ?([\x21-\x7e][\x20-\x7e]{0,2047})$/i;
+
+/** What a program wants to be told, and where. */
+export interface SubscriptionPlan {
+  readonly endpoint: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly content: (typeof CONTENTS)[number];
+  /** Any of them is enough; none means everything. */
+  readonly filters: readonly Query[];
+}
+
+const refuse = (expression: string, diagnostics: string): never => {
+  throw new FhirError(422, { code: 'value', diagnostics, expression: `Subscription.${expression}` });
+};
+
+/**
+ * Reads a Subscription as https://hl7.org/fhir/uv/subscriptions-backport has it in R4.
+ * @param origins to which notifications may go, besides this machine
+ * @throws FhirError 422 that names the element
+ */
+export function planOf(resource: Resource, origins: readonly string[]): SubscriptionPlan {
+  const channel = isObject(resource['channel']) ? resource['channel'] : {};
+  if (resource['criteria'] !== TOPIC) refuse('criteria', `the topic is ${TOPIC}`);
+  if (channel['type'] !== 'rest-hook') refuse('channel.type', 'notifications go to a rest-hook');
+  const content = extensionsOf(channel['_payload'], 'backport-payload-content')[0] ?? 'id-only';
+  const criteria = extensionsOf(resource['_criteria'], 'backport-filter-criteria');
+  if (criteria.length > FILTERS_MAX) refuse('criteria', `at most ${FILTERS_MAX} filters`);
+  return {
+    endpoint: endpointOf(textOf(channel['endpoint']) ?? '', origins),
+    headers: headersOf(channel['header']),
+    content:
+      CONTENTS.find((one) => one === content) ??
+      refuse('channel.payload', `the content is ${CONTENTS.join(', ')}`),
+    filters: criteria.map(filterIn),
+  };
+}
+
+/** The end that a Subscription asks for, if any. @throws FhirError 422 */
+export function requestedEndMs(resource: Resource): number {
+  const end = textOf(resource['end']);
+  if (end === undefined) return Number.POSITIVE_INFINITY;
+  return spanOf(end)?.fromMs ?? refuse('end', 'end is an instant');
+}
+
+const extensionsOf = (element: unknown, name: string): string[] =>
+  objectsOf(isObject(element) ? element['extension'] : undefined)
+    .filter(({ url }) => url === `${GUIDE}/${name}`)
+    .flatMap((one: JsonObject) => textOf(one['valueString']) ?? textOf(one['valueCode']) ?? []);
+
+/** Nobody makes this process call where the hospital does not want it to. */
+function endpointOf(text: string, origins: readonly string[]): string {
+  const url = URL.parse(text);
+  const isWeb = url !== null && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '';
+  if (!isWeb || !(isLoopback(url) || origins.includes(url.origin)))
+    return refuse('channel.endpoint', 'notifications go to this machine, or where --notify allows');
+  return url.href;
+}
+
+function headersOf(value: unknown): Record<string, string> {
+  const lines = [value ?? []].flat();
+  if (lines.length > HEADERS_MAX) refuse('channel.header', `at most ${HEADERS_MAX} headers`);
+  return Object.fromEntries(
+    lines.map((line) => {
+      const [, name = '', text = ''] = HEADER.exec(textOf(line) ?? '') ?? [];
+      return name === ''
+        ? refuse('channel.header', 'a header is Authorization or X-..., with its value')
+        : [name, text];
+    }),
+  );
+}
+
+function filterIn(criterion: string): Query {
+  const [type = '', query = ''] = criterion.split('?');
+  if (!isType(type)) refuse('criteria', 'a filter is a search, such as Observation?category=laboratory');
+  return parseQuery(type, new URLSearchParams(query), false);
+}

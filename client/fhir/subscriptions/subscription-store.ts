@@ -1,0 +1,50 @@
+import { z } from 'zod';
+import { Access, NOBODY } from '../auth/access.ts';
+import type { Principal } from '../auth/access.ts';
+import { requestedEndMs } from './subscription-parser.ts';
+
+/** Where subscriptions outlive the process; what they hold is no record, but may be a receiver's password. */
+export interface SubscriptionStore {
+  read(): unknown;
+  write(value: unknown): void;
+}
+
+const keptSchema = z.object({
+  id: z.string(),
+  resource: z.looseObject({ resourceType: z.literal('Subscription') }),
+  /** The server's address, without a token. */
+  base: z.string(),
+  /** Who subscribed, and with which access. */
+  principal: z.object({
+    kind: z.enum(['owner', 'system', 'app']),
+    id: z.string(),
+    endMs: z.number().optional(),
+  }),
+  scopes: z.string(),
+  patient: z.string().optional(),
+  sinceMs: z.number(),
+  endMs: z.number(),
+  /** By patient: the block time up to which changes were delivered. */
+  told: z.record(z.string(), z.number()),
+  count: z.number(),
+  status: z.enum(['requested', 'active', 'error']),
+});
+export type Kept = z.infer<typeof keptSchema>;
+
+const storedSchema = z.array(keptSchema.partial({ principal: true, endMs: true }));
+
+/**
+ * Reads the stored subscriptions. Those of release 0.1.0 name no principal and no end, and can have a token in their base.
+ * The ones with all rights go to `owner`; nothing says whose the others are, so they belong to nobody.
+ */
+export function readSubscriptions(store: SubscriptionStore, owner: Principal, endMsMax: number): Kept[] {
+  const stored = storedSchema.parse(store.read() ?? []);
+  const all = stored.map(({ principal, ...rest }) => {
+    const kept = { ...rest, endMs: rest.endMs ?? Math.min(requestedEndMs(rest.resource), endMsMax) };
+    if (principal !== undefined) return { ...kept, principal };
+    const base = kept.base.replace(/(?<!\/)\/[^/]{32,256}\/fhir$/, '/fhir');
+    return { ...kept, base, principal: kept.scopes === Access.whole.scopes ? owner : NOBODY };
+  });
+  if (stored.some(({ principal }) => principal === undefined)) store.write(all);
+  return all;
+}

@@ -1,0 +1,168 @@
+import { textOf } from '#client/clinical';
+import type { JsonObject, Resource } from '#client/clinical';
+import { contentOf, contentUuid, identifiersOf, subjectsOf } from './resource-draft.ts';
+import type { Draft } from './resource-draft.ts';
+import { canonicalJson, withReferences } from '../format/exact-json.ts';
+import { FhirError } from '../fhir-error.ts';
+import { chosenIdOf, withChosenId } from './meta-tags.ts';
+import { onlyOf } from '../account/patient-matching.ts';
+import type { PatientMatching } from '../account/patient-matching.ts';
+import { parametersOf } from '../search/parameters.ts';
+import type { Shown } from '../account/resource-view.ts';
+
+/** What is about nobody: sent alone, it is written into all records, so that results in any of them can refer to it. */
+const EVERYBODYS = new Set([
+  'Location',
+  'Medication',
+  'Organization',
+  'Practitioner',
+  'PractitionerRole',
+  'Substance',
+]);
+const EVERYBODY_MAX = 16;
+
+/** A draft for one patient, as it will lie in her record. */
+export interface Planned {
+  readonly patient: string;
+  readonly resource: Resource;
+  readonly replaces: Shown | undefined;
+}
+
+/** Whose the resources of one request are, and what they refer to among themselves. */
+export class BundleLinks {
+  readonly #matching: PatientMatching;
+  readonly #linked: ReadonlyMap<string, Draft>;
+  /** Whose record has what is about nobody, such as a laboratory. */
+  readonly #all: readonly string[];
+  /** Whose a result is that names nobody. */
+  readonly #implied: string | undefined;
+  /** Nothing here is about anybody. */
+  readonly #isForEverybody: boolean;
+
+  /** @param only the patient whose account this is, or the only one that the caller may see */
+  constructor(drafts: readonly Draft[], matching: PatientMatching, only: string | undefined) {
+    this.#matching = matching;
+    this.#linked = new Map(drafts.flatMap((one) => namesOf(one).map((name) => [name, one] as const)));
+    const named = [...new Set(drafts.flatMap((draft) => this.#patientOf(draft) ?? []))];
+    const isSingle = matching.all.length === 1;
+    this.#isForEverybody =
+      !isSingle &&
+      drafts.every(({ resource }) => EVERYBODYS.has(resource.resourceType)) &&
+      matching.all.length <= EVERYBODY_MAX;
+    this.#all = named.length > 0 ? named : isSingle || this.#isForEverybody ? matching.all : [];
+    this.#implied = named.length > 1 ? undefined : (named[0] ?? only);
+  }
+
+  /** One, or for what is about nobody one for each patient of the request. */
+  plansOf(draft: Draft): Planned[] {
+    if (draft.existing !== undefined || this.personOf(draft) !== undefined) return [];
+    const isAboutSomebody = parametersOf(draft.resource.resourceType).has('patient');
+    const own = this.#patientOf(draft) ?? (isAboutSomebody ? this.#implied : undefined);
+    const patients = own === undefined && !isAboutSomebody ? this.#all : [own ?? []].flat();
+    if (patients.length === 0)
+      throw new FhirError(422, {
+        code: 'required',
+        diagnostics: `${draft.place} says nothing of whose record it belongs to`,
+        expression: subjectPlace(draft),
+      });
+    return patients.map((patient) => {
+      const { replaces, resource } = draft;
+      const content = withReferences(contentOf(resource), (to) => this.#refer(to, patient, draft));
+      const before = replaces?.kept.versions.at(-1)?.resource;
+      const id = textOf(before?.['id']) ?? this.#uuidOf(draft, patient);
+      const planned = { ...(content as JsonObject), resourceType: resource.resourceType, id };
+      const isChosen = before === undefined ? this.#chosenId(draft) : chosenIdOf(before);
+      return {
+        patient,
+        replaces,
+        resource: isChosen === undefined ? planned : withChosenId(planned, isChosen),
+      };
+    });
+  }
+
+  /** In every record the same, so that any of them can refer to it. */
+  #chosenId({ chosenId, ...draft }: Draft): string | undefined {
+    return chosenId ?? (this.#isForEverybody ? this.#uuidOf(draft, '') : undefined);
+  }
+
+  /** The patient whom a new Patient turns out to be. */
+  personOf({ resource, replaces, place }: Draft): Shown | undefined {
+    if (resource.resourceType !== 'Patient' || replaces !== undefined) return undefined;
+    return this.#matching.shownPerson(resource, place);
+  }
+
+  #uuidOf = (draft: Draft, patient: string): string => contentUuid(patient, draft, this.#linked);
+
+  #patientOf(draft: Draft): string | undefined {
+    const { resource, place, replaces } = draft;
+    if (resource.resourceType === 'Patient')
+      return replaces?.patient ?? this.#matching.person(resource, place);
+    const subjects = subjectsOf(resource);
+    const patient = this.#subjectOf(draft);
+    if (replaces !== undefined) {
+      const isUnchanged = canonicalJson(subjects) === canonicalJson(subjectsOf(replaces.resource));
+      if (patient === replaces.patient || subjects.length === 0 || isUnchanged) return replaces.patient;
+      throw new FhirError(422, {
+        code: 'processing',
+        diagnostics: `${place} stays in the record of its patient: create it for the other one`,
+        expression: subjectPlace(draft),
+      });
+    }
+    if (patient !== undefined || subjects.length === 0) return patient;
+    throw new FhirError(422, {
+      code: 'not-found',
+      diagnostics: `${place} is about nobody whose record this account may write`,
+      expression: subjectPlace(draft),
+    });
+  }
+
+  /**
+   * All that a subject says of a patient, by address and by number, must lead to the same one.
+   * @param isNear whether what is about a device or a result of this request is of that one's patient
+   */
+  #subjectOf(draft: Draft, isNear = true): string | undefined {
+    const place = subjectPlace(draft);
+    const patients = subjectsOf(draft.resource).flatMap(({ reference, identifier }) => {
+      const linked = this.#linked.get(textOf(reference) ?? '');
+      const there =
+        linked === undefined
+          ? this.#matching.at(textOf(reference) ?? '', place)
+          : linked.resource.resourceType === 'Patient'
+            ? this.#patientOf(linked)
+            : isNear && this.#subjectOf(linked, false);
+      return [there || [], this.#matching.numbered(identifiersOf({ identifier }), place) ?? []].flat();
+    });
+    return onlyOf(patients, place);
+  }
+
+  #refer(reference: string, patient: string, { place }: Draft): string {
+    const linked = this.#linked.get(reference);
+    if (linked === undefined) {
+      const relative = this.#matching.relative(reference);
+      if (!relative.startsWith('Patient?')) return relative;
+      const other = this.#matching.at(relative, place);
+      if (other !== undefined) return `Patient/${other}`;
+      throw new FhirError(422, {
+        code: 'not-found',
+        diagnostics: `${place} refers to a patient whom nobody here has as ${relative.slice(0, 128)}`,
+        expression: place,
+      });
+    }
+    if (linked.resource.resourceType === 'Patient') return `Patient/${this.#patientOf(linked) ?? patient}`;
+    const there = linked.existing ?? linked.replaces;
+    if (there !== undefined) return there.key;
+    const chosen = this.#chosenId(linked);
+    return chosen === undefined
+      ? `urn:uuid:${this.#uuidOf(linked, patient)}`
+      : `${linked.resource.resourceType}/${chosen}`;
+  }
+}
+
+const subjectPlace = ({ resource: { resourceType }, place }: Draft): string =>
+  `${place}.${parametersOf(resourceType).get('patient')?.paths[0] ?? 'subject'}`;
+
+/** What others of the same Bundle call it: by its address there, or as it was called on the server that it comes from. */
+const namesOf = ({ fullUrl, resource }: Draft): string[] => {
+  const id = textOf(resource['id']);
+  return [fullUrl, id && `${resource.resourceType}/${id}`].flatMap((name) => name ?? []);
+};

@@ -1,0 +1,104 @@
+import { isObject, textOf } from '#client/clinical';
+import type { JsonObject } from '#client/clinical';
+import { canonicalJson } from '../format/exact-json.ts';
+import { FhirError } from '../fhir-error.ts';
+
+/** Of one patch. */
+const OPERATIONS_MAX = 1_000;
+
+const refuse = (diagnostics: string, status = 422): never => {
+  throw new FhirError(status, { code: 'invalid', diagnostics });
+};
+
+/**
+ * What JSON Patch (RFC 6902) makes of a resource, which stays as it was. By our own hand: libraries copy what they
+ * change, and a decimal that is kept as it was written does not survive that.
+ * @throws FhirError that names the operation
+ */
+export function patched(document: JsonObject, operations: unknown): unknown {
+  if (!Array.isArray(operations) || operations.length > OPERATIONS_MAX)
+    return refuse(`PATCH takes a JSON Patch: a list of at most ${OPERATIONS_MAX} operations`, 400);
+  return operations.reduce<unknown>((value, operation, i) => {
+    const place = `operation ${i}`;
+    return isObject(operation) ? applied(value, operation, place) : refuse(`${place} is none`, 400);
+  }, document);
+}
+
+function applied(document: unknown, operation: JsonObject, place: string): unknown {
+  const { op, value } = operation;
+  const to = stepsOf(operation['path'], place);
+  const from = (): string[] => stepsOf(operation['from'], place);
+  switch (op) {
+    case 'add':
+      return added(document, to, value, place);
+    case 'remove':
+      return removed(document, to, place);
+    case 'replace':
+      return added(removed(document, to, place), to, value, place);
+    case 'move':
+      return added(removed(document, from(), place), to, valueAt(document, from(), place), place);
+    case 'copy':
+      return added(document, to, valueAt(document, from(), place), place);
+    case 'test':
+      return isSame(valueAt(document, to, place), value) ? document : refuse(`${place}: it is another value`);
+    default:
+      return refuse(`${place}: op is add, remove, replace, move, copy or test`, 400);
+  }
+}
+
+/** As numbers, however they were written. */
+const isSame = (a: unknown, b: unknown): boolean =>
+  canonicalJson(JSON.parse(JSON.stringify(a))) === canonicalJson(JSON.parse(JSON.stringify(b ?? null)));
+
+/** A JSON pointer (RFC 6901). */
+function stepsOf(pointer: unknown, place: string): string[] {
+  const text = textOf(pointer);
+  if (text === undefined || !text.startsWith('/')) return refuse(`${place} has no path such as /status`, 400);
+  return text
+    .slice(1)
+    .split('/')
+    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+}
+
+const indexIn = (list: readonly unknown[], step: string): number =>
+  /^(?:0|[1-9]\d{0,5})$/.test(step) && Number(step) < list.length ? Number(step) : -1;
+
+function memberOf(holder: unknown, step: string, place: string): unknown {
+  if (Array.isArray(holder) && indexIn(holder, step) >= 0) return holder[indexIn(holder, step)];
+  if (isObject(holder) && Object.hasOwn(holder, step)) return holder[step];
+  return refuse(`${place}: there is nothing at its path`);
+}
+
+const valueAt = (document: unknown, steps: readonly string[], place: string): unknown =>
+  steps.reduce((holder, step) => memberOf(holder, step, place), document);
+
+/** A copy in which what holds the end of the path is another one. */
+function edited(
+  holder: unknown,
+  [step = '', ...rest]: readonly string[],
+  place: string,
+  edit: (holder: unknown, step: string) => unknown,
+): unknown {
+  if (rest.length === 0) return edit(holder, step);
+  const inner = edited(memberOf(holder, step, place), rest, place, edit);
+  return Array.isArray(holder)
+    ? holder.with(indexIn(holder, step), inner)
+    : { ...(holder as JsonObject), [step]: inner };
+}
+
+const added = (document: unknown, steps: readonly string[], value: unknown, place: string): unknown =>
+  edited(document, steps, place, (holder, step) => {
+    if (value === undefined) return refuse(`${place} has no value`, 400);
+    if (!Array.isArray(holder))
+      return isObject(holder) ? { ...holder, [step]: value } : refuse(`${place}: nothing can stand there`);
+    const at = step === '-' || step === String(holder.length) ? holder.length : indexIn(holder, step);
+    return at < 0 ? refuse(`${place}: the list is shorter`) : holder.toSpliced(at, 0, value);
+  });
+
+const removed = (document: unknown, steps: readonly string[], place: string): unknown =>
+  edited(document, steps, place, (holder, step) => {
+    memberOf(holder, step, place);
+    if (Array.isArray(holder)) return holder.toSpliced(indexIn(holder, step), 1);
+    const { [step]: _, ...rest } = holder as JsonObject;
+    return rest;
+  });

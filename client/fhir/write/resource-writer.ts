@@ -1,0 +1,168 @@
+import { fromHex, toHex, utf8 } from '#crypto';
+import { categoryOf, clinicalMonthOf, keywordsOf, textOf } from '#client/clinical';
+import type { Resource } from '#client/clinical';
+import { isLedgerRefusal } from '#client/sdk';
+import type { CallOptions, UploadRecord } from '#client/sdk';
+import type { Account } from '../account/account.ts';
+import { BundleLinks } from './bundle-references.ts';
+import type { Planned } from './bundle-references.ts';
+import { contentOf } from './resource-draft.ts';
+import type { Draft } from './resource-draft.ts';
+import { canonicalJson, parseExact } from '../format/exact-json.ts';
+import type { Asker, FhirRequest } from '../request-response.ts';
+import { FhirError } from '../fhir-error.ts';
+import { chosenIdOf } from './meta-tags.ts';
+import { PatientMatching } from '../account/patient-matching.ts';
+import type { Views } from '../account/patient-matching.ts';
+import type { Shown } from '../account/resource-view.ts';
+
+const ATTEMPTS_MAX = 4;
+
+type Bases = Pick<FhirRequest, 'base' | 'publicBase'>;
+
+export interface Written {
+  readonly shown: Shown;
+  /** Nothing was written: the record had it already. */
+  readonly isKnown: boolean;
+}
+
+/** Writes resources as records: each once, whoever sends it how often. */
+export class Writing {
+  readonly #account: Account;
+
+  constructor(account: Account) {
+    this.#account = account;
+  }
+
+  /**
+   * Writes all of these; up to 64 of one patient stand in the record together or not at all.
+   * @returns what each became, in their order
+   * @throws FhirError that names the element, ClientError. What was written before stays, and is known when it comes again.
+   */
+  async write(drafts: readonly Draft[], options: Asker & Bases): Promise<Written[]> {
+    const { people, matching, own } = await this.#people(drafts, options.base, options);
+    const bundle = new BundleLinks(drafts, matching, options.access.patient ?? own);
+    const plans = drafts.map((draft) => bundle.plansOf(draft).map((one) => withoutToken(one, options)));
+    const touched = [...new Set(plans.flat().map(({ patient }) => patient))];
+    const before = await this.#account.views(touched, 'all', options);
+    const planned = plans.map((group) => group.map((one) => afterDeletion(one, before)));
+    const fresh = planned.flat().filter((one) => knownAs(one, before) === undefined);
+    for (const [patient, group] of Map.groupBy(fresh, (one) => one.patient))
+      await this.#upload(patient, group, people, options);
+    const after = fresh.length === 0 ? before : await this.#account.views(touched, 'all', options);
+    return drafts.map((draft, i) => {
+      const [first] = planned[i] ?? [];
+      const shown = first === undefined ? (draft.existing ?? bundle.personOf(draft)) : placeOf(first, after);
+      // The patient erased it, and whoever sends it again does not bring it back.
+      if (shown === undefined)
+        throw new FhirError(410, {
+          code: 'deleted',
+          diagnostics: 'the patient has erased this',
+          expression: draft.place,
+        });
+      return { shown, isKnown: first === undefined || !fresh.includes(first) };
+    });
+  }
+
+  /** Who there is, with those whom a new Patient of the request has registered. */
+  async #people(
+    drafts: readonly Draft[],
+    base: string,
+    options: Asker,
+  ): Promise<{ people: Views; matching: PatientMatching; own: string | undefined }> {
+    const patients = await this.#account.patients(options);
+    const people = await this.#account.views(patients, 'person', options);
+    const own = patients.find((patient) => patient === toHex(this.#account.clientFor(patient).keys.id));
+    const matching = new PatientMatching(people, { base, own });
+    const { register } = this.#account;
+    // Who may see one patient alone creates no other.
+    if (register === undefined || options.access.patient !== undefined) return { people, matching, own };
+    const registered = new Map<Resource, string>();
+    for (const { resource, replaces, existing, place } of drafts) {
+      const isNew = resource.resourceType === 'Patient' && (replaces ?? existing) === undefined;
+      if (isNew && matching.isStranger(resource, place))
+        registered.set(resource, await register(resource, place, options));
+    }
+    if (registered.size === 0) return { people, matching, own };
+    const all = await this.#account.views(await this.#account.patients(options), 'person', options);
+    return { people: all, matching: new PatientMatching(all, { base, own, registered }), own };
+  }
+
+  async #upload(
+    patient: string,
+    group: readonly Planned[],
+    people: Views,
+    options: CallOptions,
+  ): Promise<void> {
+    const { records, keys } = this.#account.clientFor(patient);
+    const person = people.get(patient)?.byKey.get(`Patient/${patient}`)?.resource;
+    const about = { author: toHex(keys.id), patient: person };
+    const uploads = group.map((one) => uploadOf(one, about));
+    const [added, changed] = [
+      uploads.filter(({ amends }) => !amends),
+      uploads.filter(({ amends }) => amends),
+    ];
+    const id = fromHex(patient);
+    for (let attempt = 1; ; attempt += 1) {
+      const fresh = await this.#account.unanchored(patient, added, options);
+      try {
+        const sent = [...fresh, ...changed];
+        const uploaded =
+          sent.length === 0 ? [] : await records.upload({ patient: id, records: sent }, options);
+        for (const [i, { recordId }] of uploaded.entries())
+          this.#account.remember(patient, recordId, sent[i]?.resource);
+        return;
+      } catch (error) {
+        if (isLedgerRefusal(error, 'previous-amended'))
+          throw new FhirError(409, {
+            code: 'conflict',
+            diagnostics: 'somebody else has just changed it: read it again',
+          });
+        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
+      }
+    }
+  }
+}
+
+/** A caller copies links from its answers into resources, such as an attachment's `url`. Its token must not be stored. */
+function withoutToken(planned: Planned, { base, publicBase }: Bases): Planned {
+  if (base === publicBase) return planned;
+  const text = JSON.stringify(planned.resource).replaceAll(base, () => publicBase);
+  return { ...planned, resource: parseExact(text) as Resource };
+}
+
+function placeOf({ patient, resource, replaces }: Planned, views: Views): Shown | undefined {
+  const view = views.get(patient);
+  if (replaces !== undefined) return view?.byKey.get(replaces.key);
+  const key = `${resource.resourceType}/${textOf(resource['id'])}`;
+  return chosenIdOf(resource) === undefined ? view?.byOwnKey.get(key) : view?.byKey.get(key);
+}
+
+/** The ledger takes a record once, so what was deleted comes back as its next version. */
+function afterDeletion(planned: Planned, views: Views): Planned {
+  const there = planned.replaces === undefined ? placeOf(planned, views) : undefined;
+  return there?.isDeleted === true ? { ...planned, replaces: there } : planned;
+}
+
+/** What the record has of it already: the same statement, or this very version. */
+function knownAs(planned: Planned, views: Views): Shown | undefined {
+  const now = placeOf(planned, views);
+  if (now === undefined || planned.replaces === undefined) return now;
+  const isSame = canonicalJson(contentOf(now.resource)) === canonicalJson(contentOf(planned.resource));
+  return isSame ? now : undefined;
+}
+
+function uploadOf(
+  { resource, replaces }: Planned,
+  about: { author: string; patient: unknown },
+): UploadRecord {
+  const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
+  const hit = replaces?.kept.versions.at(-1)?.hit;
+  return {
+    resource: utf8(JSON.stringify(resource)),
+    category,
+    month,
+    keywords: keywordsOf(resource, { category, month, ...about }),
+    ...(hit === undefined ? {} : { amends: { recordId: hit.recordId, header: hit.header } }),
+  };
+}

@@ -1,0 +1,80 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { LocalServer, readBody } from '../../local-server.ts';
+import { GatewayError } from '../gateway-error.ts';
+import type { GatewayErrorCode } from '../gateway-error.ts';
+import { MESSAGE_BYTES_MAX } from './device-reading.ts';
+import type { Door } from './router.ts';
+
+const CONNECTIONS_MAX = 512;
+const REQUEST_TIMEOUT_MS = 10_000;
+const LOOPBACK_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::[0-9]{1,5})?$/;
+
+/** HTTP status of a refusal; what is not here is 503: try again later. */
+const STATUS: Partial<Record<GatewayErrorCode, number>> = {
+  forged: 401,
+  'source-unknown': 401,
+  'other-patient': 403,
+  'too-fast': 429,
+  'message-too-large': 413,
+  'message-malformed': 400,
+  'code-unknown': 422,
+  'unit-mismatch': 422,
+  'out-of-order': 422,
+  replayed: 409,
+};
+
+export interface HttpIntakeInit {
+  readonly door: Door;
+  /** 0 for any. Other machines send through a proxy or a broker. */
+  readonly port: number;
+}
+
+/**
+ * `POST /v1/readings` with `phr-source: <address>` and `authorization: Bearer <secret>`; `GET /v1/status` likewise.
+ * Answers `{accepted, flagged, next}`, or `{error: {code, facts}}`.
+ */
+export class HttpIntake extends LocalServer {
+  readonly #door: Door;
+
+  constructor({ door, port }: HttpIntakeInit) {
+    super({ port, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
+    this.#door = door;
+  }
+
+  protected async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const door = this.#door;
+    const address = String(request.headers['phr-source'] ?? '');
+    try {
+      // A page that points its own name at this machine has another host name.
+      if (!LOOPBACK_HOST.test(request.headers.host ?? '') || request.headers.origin !== undefined)
+        throw new GatewayError('forged');
+      const entry = door.enter(address);
+      entry.checkSecret((request.headers.authorization ?? '').replace(/^Bearer /, ''));
+      const path = `${request.method} ${request.url}`;
+      if (path === 'GET /v1/status') return answer(response, 200, entry.status());
+      if (path !== 'POST /v1/readings') return answer(response, 404, { error: { code: 'not-found' } });
+      const message = await readBody(request, MESSAGE_BYTES_MAX);
+      if (message === undefined) throw new GatewayError('message-too-large', { bytesMax: MESSAGE_BYTES_MAX });
+      answer(response, 200, await entry.accept(message));
+    } catch (error) {
+      if (!(error instanceof GatewayError)) return void response.destroy();
+      const { code, facts } = error;
+      door.refused(address, code);
+      if (typeof facts['retryMs'] === 'number')
+        response.setHeader('retry-after', Math.ceil(facts['retryMs'] / 1000));
+      answer(response, STATUS[code] ?? 503, { error: { code, facts } });
+      // The rest of an enormous message is not read to its end.
+      if (!request.complete) request.destroy();
+    }
+  }
+}
+
+function answer(response: ServerResponse, status: number, json: unknown): void {
+  const text = JSON.stringify(json);
+  response.writeHead(status, {
+    'content-type': 'application/json',
+    'content-length': Buffer.byteLength(text),
+    'cache-control': 'no-store',
+  });
+  response.end(text);
+}

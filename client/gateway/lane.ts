@@ -1,0 +1,159 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { recordIdOf, toHex } from '#crypto';
+import type { Backend } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import { DiskSeal } from './queue/disk-encryption.ts';
+import type { GatewayClock } from './gateway-clock.ts';
+import { withdrawalOf } from './enrolment/folders.ts';
+import type { Withdrawal } from './enrolment/folders.ts';
+import { clientOf } from './enrolment/enrolment-file.ts';
+import type { GatewayHome } from './enrolment/enrolment-file.ts';
+import { HomeMark } from './enrolment/file-fingerprint.ts';
+import { Pace } from './upload/flush-policy.ts';
+import type { PaceInit } from './upload/flush-policy.ts';
+import { Queue } from './queue/queue.ts';
+import type { QueuedObject } from './queue/queue.ts';
+import type { QueueFile } from './queue/database.ts';
+import type { JudgedReading } from './intake/device-reading.ts';
+import { Segmenter } from './upload/segmenter.ts';
+import { Sender } from './upload/uploader.ts';
+import { SourceEpochs } from './intake/source-epochs.ts';
+import { SourceSecrets } from './intake/source-secrets.ts';
+
+/** Between two questions whether somebody looks: while the node waits with its answer, after it said yes, and else. */
+const ASK_MS = 15_000;
+const WATCHED_MS = 60_000;
+
+export interface LaneInit extends PaceInit {
+  readonly home: GatewayHome;
+  readonly backend: Backend;
+  readonly file: QueueFile;
+  readonly clock: GatewayClock;
+  /** Milliseconds; never goes back. */
+  readonly monotonic: () => number;
+  readonly graceMs: number;
+  readonly fetch?: typeof fetch;
+  readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
+}
+
+/**
+ * One enrolment of a gateway: one patient, and keys, kits, secrets of sources, rows of the queue and failures of its
+ * own. What happens to one lane happens to no other.
+ */
+export class Lane {
+  readonly name: string;
+  /** Hex. */
+  readonly patient: string;
+  readonly queue: Queue;
+  readonly secrets: SourceSecrets;
+  readonly refusals: Record<string, number> = {};
+  /** Failures to send, one after the other. */
+  failures = 0;
+  failure: string | null = null;
+  readonly #directory: string;
+  readonly #monotonic: () => number;
+  readonly #pace: Pace;
+  readonly #mark: HomeMark;
+  readonly #file: QueueFile;
+  readonly #client: PhrClient;
+  readonly #segmenter: Segmenter;
+  readonly #sender: Sender;
+
+  constructor(init: LaneInit) {
+    const { home, backend, file, clock, fetch, onAnchored } = init;
+    this.name = home.name;
+    this.patient = toHex(home.patient);
+    this.#directory = home.directory;
+    this.#mark = new HomeMark(home.directory);
+    this.#monotonic = init.monotonic;
+    this.#pace = new Pace(init);
+    this.queue = new Queue(file, {
+      name: home.name,
+      seal: new DiskSeal(home.keys.root),
+      recordIdOf: (nonce) => recordIdOf(home.patient, home.keys.id, nonce),
+    });
+    home.vault.newestHeight = Math.max(home.vault.newestHeight, this.queue.number('height') ?? 0);
+    this.#file = file;
+    this.#client = clientOf(home, backend, fetch);
+    // The sealed vault is written only once, at enrolment, so the verified members are kept in the queue file.
+    home.vault.trust ??= file.memberTrust(this.#client.chainId);
+    const epochs = new SourceEpochs(home.directory, home.keys.root);
+    this.secrets = new SourceSecrets(home.keys.root, (source) => epochs.epochOf(source));
+    const { queue } = this;
+    // Not all gateways in the same minute.
+    const graceMs = Math.round(init.graceMs * (1 + (home.keys.id[0] ?? 0) / 256));
+    this.#segmenter = new Segmenter({ queue, random: (length) => backend.random(length), graceMs });
+    this.#sender = new Sender({
+      queue,
+      client: this.#client,
+      clock,
+      patient: home.patient,
+      writer: home.keys.id,
+      settle: () => this.#segmenter.settle(clock.now()),
+      ...(onAnchored === undefined ? {} : { onAnchored }),
+    });
+  }
+
+  /** False from the moment the enrolment is withdrawn: nothing is taken any more, and what was taken still goes out. */
+  get isOpen(): boolean {
+    return this.hasFiles && this.withdrawal === null;
+  }
+
+  /** How it was withdrawn; null also when its files are simply gone. */
+  get withdrawal(): Withdrawal | null {
+    return this.hasFiles ? withdrawalOf(this.#directory) : null;
+  }
+
+  /** False when its files are gone, or are another enrolment's by now. */
+  get hasFiles(): boolean {
+    return this.#mark.isSame();
+  }
+
+  /** Nothing of it waits. */
+  get isEmpty(): boolean {
+    return this.queue.intakeRows === 0 && this.queue.waitingObjects === 0;
+  }
+
+  /** Whether what has come is to be sealed now, see `Pace`. */
+  get isDue(): boolean {
+    return this.#pace.isDue(this.#monotonic());
+  }
+
+  readonly onTaken = (readings: readonly JudgedReading[]): void =>
+    this.#pace.take(readings, this.#monotonic());
+
+  segment(nowMs: number): void {
+    this.#pace.run(this.#monotonic(), () => this.#segmenter.cut(nowMs));
+  }
+
+  /** What still waits of a day that is over goes into its object, and into no segment. */
+  compact(nowMs: number): void {
+    if (!this.#segmenter.hasDue(nowMs)) return;
+    this.segment(nowMs);
+    this.#segmenter.compact(nowMs);
+  }
+
+  /** Asks the node whether somebody looks at the patient, for as long as this lane is served; in doubt somebody does. */
+  async watch(signal: AbortSignal, afterMs = 0): Promise<void> {
+    await delay(afterMs, undefined, { signal }).catch(() => undefined);
+    while (!signal.aborted && this.hasFiles) {
+      const askedMs = this.#monotonic();
+      const isWatched = await this.#client.records.isWatched({ signal }).catch(() => true);
+      this.#pace.isWatched = isWatched;
+      const pauseMs = isWatched ? WATCHED_MS : Math.max(0, ASK_MS - (this.#monotonic() - askedMs));
+      await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  /** Within a transaction. */
+  remember(): void {
+    const { chainId, vault } = this.#client;
+    this.queue.setNumber('height', vault.newestHeight);
+    if (vault.trust !== null) this.#file.keepMemberTrust(chainId, vault.trust);
+  }
+
+  /** Sends a batch. @returns whether there may be more */
+  async send(signal: AbortSignal): Promise<boolean> {
+    return await this.#sender.sendTurn(signal);
+  }
+}

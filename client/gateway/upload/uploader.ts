@@ -1,0 +1,159 @@
+import { ClientError, isLedgerRefusal, provisionalFrom } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import type { GatewayClock } from '../gateway-clock.ts';
+import type { QueuedObject, Queue } from '../queue/queue.ts';
+import { GATEWAY_CATEGORY, recordOf } from './stream.ts';
+
+/** Objects of one upload: what one anchor takes. */
+const OBJECTS_MAX = 64;
+/** Readings of one upload, so that memory stays bounded when day objects are sent. */
+const SAMPLES_MAX = 400_000;
+/** Objects that are replaced together: half of what the ledger takes, as one upload more may be on its way. */
+const PROVISIONAL_MAX = 512;
+
+export interface SenderInit {
+  readonly queue: Queue;
+  /** What of the client the sender uses. */
+  readonly client: Pick<PhrClient, 'head' | 'read'> & {
+    readonly records: Pick<PhrClient['records'], 'upload' | 'anchored' | 'canWrite'>;
+  };
+  readonly clock: GatewayClock;
+  readonly patient: Uint8Array;
+  /** This gateway's own id. */
+  readonly writer: Uint8Array;
+  /** Puts the readings of all provisional objects into ones that stay. */
+  readonly settle: () => void;
+  readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
+}
+
+/**
+ * Uploads what waits, exactly once: what makes the ids is on the disk before anything goes out, what may have been sent
+ * is looked up in the proven state before it is sent again, and the ledger takes an id once, from this gateway alone.
+ */
+export class Sender {
+  readonly #init: SenderInit;
+
+  constructor(init: SenderInit) {
+    this.#init = init;
+  }
+
+  /**
+   * Sends a batch of every month that has something. A month without a kit does not hold up the others.
+   * @returns whether there may be more
+   * @throws the first failure that is not about one month alone; what is not anchored stays in the queue
+   */
+  async sendTurn(signal: AbortSignal): Promise<boolean> {
+    const { queue } = this.#init;
+    let held: ClientError | undefined;
+    let hasMore = false;
+    for (const month of queue.waitingMonths()) {
+      if (signal.aborted) return false;
+      try {
+        if (await this.#sendSome(month, signal)) hasMore = true;
+      } catch (error) {
+        if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
+        held = error;
+      }
+    }
+    if (held !== undefined && !hasMore) throw held;
+    return hasMore;
+  }
+
+  /** @returns false when nothing of this month waits */
+  async #sendSome(month: string, signal: AbortSignal): Promise<boolean> {
+    const { queue, client, patient, writer } = this.#init;
+    const doubtful = queue.waiting(month, OBJECTS_MAX).filter(({ state }) => state === 'sending');
+    if (await this.#findAnchored(doubtful, signal)) return true;
+    // Whatever is to stay takes the place of all that is provisional, so that goes along.
+    if (queue.isSettling || queue.provisionalObjects >= PROVISIONAL_MAX) this.#init.settle();
+    const canReplace = queue.isSettling && (await this.#canReplace(signal));
+    // Read now: while this side was waiting, what had not been begun may have grown.
+    const unsent = bounded(queue.waiting(month, OBJECTS_MAX));
+    if (unsent.length === 0) return false;
+    const isProvisional = !queue.isSettling;
+    const isReplacing = !isProvisional && canReplace;
+    queue.transaction(() => queue.markSending(unsent));
+    const records = unsent.map(({ object, nonce }) => recordOf(object, nonce, { patient, writer }));
+    try {
+      const uploaded = await client.records.upload(
+        { patient, records, isProvisional, isReplacing },
+        { signal },
+      );
+      queue.transaction(() => {
+        for (const [i, one] of unsent.entries()) {
+          const result = uploaded[i];
+          if (result) queue.markAnchored(one, result.header, stateOf(result.isProvisional));
+        }
+        if (!isProvisional && !isReplacing) queue.keepProvisional();
+      });
+      this.#init.onAnchored?.(unsent, uploaded.at(-1)?.height ?? 0);
+    } catch (error) {
+      if (isLedgerRefusal(error, 'previous-amended')) this.#standAlone(unsent);
+      // An earlier attempt got through: the next look at the state says which.
+      else if (!isLedgerRefusal(error, 'record-exists')) throw error;
+      return true;
+    }
+    await this.#observeTime(signal);
+    return true;
+  }
+
+  /** What is provisional stays when something that has its readings can not be written now. */
+  async #canReplace(signal: AbortSignal): Promise<boolean> {
+    const { queue, client, patient } = this.#init;
+    const months = queue.provisionalMonths();
+    return await client.records.canWrite(patient, { category: GATEWAY_CATEGORY, months }, { signal });
+  }
+
+  /** Marks what an earlier attempt got through. @returns whether there was any */
+  async #findAnchored(doubtful: readonly QueuedObject[], signal: AbortSignal): Promise<boolean> {
+    const { queue, client, patient, writer } = this.#init;
+    if (doubtful.length === 0) {
+      // With a node that is away nothing is begun.
+      await client.head({ signal });
+      return false;
+    }
+    const ids = doubtful.map(({ recordId }) => recordId);
+    const found = await client.records.anchored(ids, { signal });
+    const known = doubtful.flatMap((one, i) => {
+      const entry = found[i];
+      return entry === undefined ? [] : [{ one, ...entry }];
+    });
+    if (known.length === 0) return false;
+    const from = await provisionalFrom(client, { patient, writer }, { signal });
+    queue.transaction(() => {
+      for (const { one, header, sequence } of known)
+        queue.markAnchored(one, header, stateOf(from !== null && sequence >= from));
+    });
+    this.#init.onAnchored?.(
+      known.map(({ one }) => one),
+      Math.max(...known.map(({ height }) => height)),
+    );
+    return true;
+  }
+
+  /** A doctor or the patient has amended the day object: the new one stands beside theirs and replaces nothing. */
+  #standAlone(unsent: readonly QueuedObject[]): void {
+    const { queue } = this.#init;
+    queue.transaction(() => {
+      for (const one of unsent) {
+        if (one.object.amends !== null) queue.replace(one, { ...one.object, amends: null });
+      }
+    });
+  }
+
+  async #observeTime(signal: AbortSignal): Promise<void> {
+    const head = await this.#init.client.head({ signal });
+    this.#init.clock.observe(head.time, true);
+  }
+}
+
+const stateOf = (isProvisional = false): 'anchored' | 'provisional' =>
+  isProvisional ? 'provisional' : 'anchored';
+
+function bounded(objects: readonly QueuedObject[]): QueuedObject[] {
+  let samples = 0;
+  return objects.filter(({ object }, i) => {
+    samples += object.samples.length;
+    return i === 0 || samples <= SAMPLES_MAX;
+  });
+}

@@ -1,0 +1,365 @@
+import {
+  concatBytes,
+  CryptoError,
+  DOMAIN,
+  derivePersonKeys,
+  equalBytes,
+  fromBase64Url,
+  fromHex,
+  kdf,
+  openAccountBox,
+  recoveryCodeOf,
+  rootFromRecoveryCode,
+  sealAccountBox,
+  secretsFromPasskey,
+  secretsFromPassphrase,
+  secretsFromRoot,
+  secretsOfFormerRoots,
+  secretsOfView,
+  toBase64Url,
+  toHex,
+  unwrapAccount,
+  utf8,
+  wipe,
+} from '#crypto';
+import type { AccountPlace, AccountRoot, AccountSecrets, Backend, PersonKeys } from '#crypto';
+import { genesisSchema, sessionsSchema } from '#node/api';
+import { keptViewSchema, LABEL_LENGTH_MAX, unlockedSchema, VIEW_BYTES_MAX, wrapsSchema } from '#node/api';
+import type { SessionLine } from '#node/api';
+import type { WrapKind } from '#node/api';
+import { ClientError } from '#node/api';
+import { Connection } from '../connection.ts';
+import type { ConnectionInit } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { NodeApi } from '../transport/http-client.ts';
+import { changeCredential } from './credential-change.ts';
+import { keysUnderId } from '../key-rotation/former-keys.ts';
+import { keysOfRecovered } from './recovered-account.ts';
+import { hardened } from './passphrase-hardening.ts';
+import { addWay } from './add-credential.ts';
+
+export const ACCOUNT_NAME_LENGTH_MAX = 64;
+
+/** A way into an account. */
+export type Unlock =
+  | { readonly kind: 'passphrase'; readonly name: string; readonly passphrase: string }
+  /** 32 bytes of the passkey's PRF for `passkeySalt`. */
+  | { readonly kind: 'passkey'; readonly prf: Uint8Array }
+  | { readonly kind: 'recovery-code'; readonly code: string };
+
+export interface WrapLine {
+  /** Hex; names the wrap to its owner. */
+  readonly lookup: string;
+  readonly kind: WrapKind;
+  /** What its owner calls it: an account name, a device. Empty when it can not be read. */
+  readonly label: string;
+  /** It was stored under other keys than this client's, and does not open them. */
+  readonly isStale: boolean;
+  readonly createdAtMs: number;
+}
+
+/** Where an account is unlocked. A passphrase needs the verified members, so `vault` and `members` apply as they do to a client. */
+export interface AccountNode
+  extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members' | 'isNodeIdClaimed'> {
+  readonly baseUrl: string;
+  readonly backend: Backend;
+  readonly fetch?: typeof fetch;
+  /** Canonical genesis bytes, if the caller has them: else the node gives those of this chain. */
+  readonly genesisBytes?: Uint8Array;
+}
+
+/** A passphrase that opened an account in a way that is to be made anew, until that is done or the keys are forgotten. */
+interface FormerWay {
+  readonly name: string;
+  readonly secrets: AccountSecrets;
+}
+const formerWays = new WeakMap<PersonKeys, FormerWay>();
+
+async function secretsOf(place: AccountPlace, unlock: Unlock): Promise<AccountSecrets> {
+  switch (unlock.kind) {
+    case 'passphrase': {
+      const { chainId, nodeId } = place;
+      return await secretsFromPassphrase({ ...unlock, chainId, nodeId });
+    }
+    case 'passkey':
+      return secretsFromPasskey(unlock.prf);
+    case 'recovery-code':
+      return secretsFromRoot(rootFromRecoveryCode(unlock.code));
+  }
+}
+
+/**
+ * The keys of an account, out of one way into it alone. A recovery code works without the node's help as long as the
+ * keys were never changed. Takes about a second of one core for a passphrase.
+ * @throws CryptoError `open-failed` when nothing opens here, `recovery-code-invalid`; ClientError when the node fails
+ */
+export async function unlockAccount(
+  node: AccountNode,
+  unlock: Unlock,
+  options: CallOptions = {},
+): Promise<PersonKeys> {
+  const secrets = await secretsOf(node, unlock);
+  const api = new NodeApi(node.baseUrl, node.fetch ?? ((input, init) => globalThis.fetch(input, init)));
+  try {
+    const isTyped = unlock.kind === 'passphrase';
+    const opened = isTyped
+      ? await openHardened(node, api, secrets, options)
+      : await openAlone(api, secrets, options);
+    const { root, person } = opened;
+    const keys = keysUnderId(derivePersonKeys(node.backend, root), person);
+    wipe(root);
+    if (isTyped && opened.isFormer) {
+      const kept = { lookup: secrets.lookup, key: Uint8Array.from(secrets.key) };
+      formerWays.set(keys, { name: unlock.name.trim(), secrets: kept });
+    }
+    return keys;
+  } catch (error) {
+    const isAbsent = error instanceof CryptoError && error.code === 'open-failed';
+    if (unlock.kind !== 'recovery-code' || !isAbsent) throw error;
+    return await keysOfRecovered(
+      api,
+      derivePersonKeys(node.backend, rootFromRecoveryCode(unlock.code)),
+      options,
+    );
+  } finally {
+    wipe(secrets.key);
+  }
+}
+
+type Opened = AccountRoot & { readonly isFormer: boolean };
+
+/** What the node keeps under an id. @throws CryptoError `open-failed` */
+async function boxOf(
+  api: NodeApi,
+  { lookup }: AccountSecrets,
+  options: CallOptions,
+): Promise<{ box: Uint8Array; isFormer: boolean }> {
+  const request = { method: 'POST', path: '/unlock', json: { lookup: toHex(lookup) } } as const;
+  const { box, isFormer = false } = await api.json(request, unlockedSchema, options, 'no-session');
+  return { box: fromBase64Url(box), isFormer };
+}
+
+/** For passkeys and recovery codes only: the node could test guesses of a passphrase against this lookup. */
+async function openAlone(api: NodeApi, secrets: AccountSecrets, options: CallOptions): Promise<Opened> {
+  const { box } = await boxOf(api, secrets, options);
+  return { ...unwrapAccount(secrets, box), isFormer: false };
+}
+
+/**
+ * Opens the account through the door of any institution that takes part in the passphrase.
+ * @throws ClientError `unreachable` with `other-institutions` when none of them answers, and with `passphrase-upgrade` when
+ * nothing opens while the node is still upgrading passphrases of an earlier release
+ */
+async function openHardened(
+  node: AccountNode,
+  api: NodeApi,
+  secrets: AccountSecrets,
+  options: CallOptions,
+): Promise<Opened> {
+  const way = { api, backend: node.backend, connect: () => connectionTo(node, api, options) };
+  const { doors, hasFormer } = await hardened(way, secrets, { isNew: false }, options);
+  for (const door of doors) {
+    try {
+      const { box, isFormer } = await boxOf(api, door, options);
+      return { ...unwrapAccount(secrets, openAccountBox(door, box)), isFormer };
+    } catch (error) {
+      if (!(error instanceof CryptoError)) throw error;
+    }
+  }
+  if (hasFormer) throw new ClientError('unreachable', { what: 'passphrase-upgrade' });
+  throw new CryptoError('open-failed');
+}
+
+async function connectionTo(node: AccountNode, api: NodeApi, options: CallOptions): Promise<Connection> {
+  const { baseUrl, backend, chainId, nodeId, fetch, vault, members, isNodeIdClaimed } = node;
+  let genesis = node.genesisBytes;
+  if (genesis === undefined) {
+    const request = { method: 'GET', path: '/genesis' } as const;
+    genesis = fromBase64Url((await api.json(request, genesisSchema, options, 'no-session')).genesis);
+  }
+  const connection = new Connection({
+    baseUrl,
+    backend,
+    genesis,
+    nodeId: toHex(nodeId),
+    isNodeIdClaimed,
+    fetch,
+    vault,
+    members,
+  });
+  if (!equalBytes(connection.chainId, chainId)) throw new ClientError('proof-invalid', { what: 'genesis' });
+  return connection;
+}
+
+/** The signed-in person's ways into her account, and her sessions, as her node keeps them. */
+export class Account {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Lets this account name and passphrase open the account. @throws ClientError `input-invalid`, `refused`, `unreachable` */
+  async addPassphrase(
+    init: { readonly name: string; readonly passphrase: string },
+    options: CallOptions = {},
+  ): Promise<{ lookup: string }> {
+    const name = init.name.trim();
+    if (name.length < 1 || name.length > ACCOUNT_NAME_LENGTH_MAX)
+      throw new ClientError('input-invalid', { what: 'account name' });
+    return await this.#add({ kind: 'passphrase', ...init, name }, name, options);
+  }
+
+  /** As `addPassphrase`, and takes away every other passphrase. */
+  async changePassphrase(
+    init: { readonly name: string; readonly passphrase: string },
+    options: CallOptions = {},
+  ): Promise<void> {
+    const before = await this.wraps(options);
+    const { lookup } = await this.addPassphrase(init, options);
+    const others = before.filter((wrap) => wrap.kind === 'passphrase' && wrap.lookup !== lookup);
+    for (const wrap of others) await this.removeWrap(wrap.lookup, options);
+  }
+
+  /** Lets a passkey open the account; `prf` is wiped. */
+  async addPasskey(
+    init: { readonly prf: Uint8Array; readonly label: string },
+    options: CallOptions = {},
+  ): Promise<void> {
+    await this.#add({ kind: 'passkey', prf: init.prf }, init.label.slice(0, LABEL_LENGTH_MAX), options);
+    wipe(init.prf);
+  }
+
+  /** Keeps the id under the recovery code, so that the code goes on working after a change of keys. */
+  async addRecoveryCode(options: CallOptions = {}): Promise<void> {
+    await this.#add({ kind: 'recovery-code', code: this.recoveryCode() }, '', options);
+  }
+
+  /** Stores the roots that these keys replaced, for `withFormerKeys`. A step of `rotation.replaceKeys`. */
+  async keepFormerRoots(options: CallOptions = {}): Promise<void> {
+    const { root, former = [] } = this.#connection.keys;
+    const contents = concatBytes(...former.map((keys) => keys.root));
+    const way = { secrets: secretsOfFormerRoots(root), label: '', labelKey: this.#labelKey, contents };
+    await addWay(this.#connection, { kind: 'recovery-code', ...way }, options);
+    wipe(contents);
+  }
+
+  /** The root in 14 groups of 4 letters: to be shown once and written down. */
+  recoveryCode(): string {
+    return recoveryCodeOf(this.#connection.keys.root);
+  }
+
+  /** Whether a code, as somebody wrote it down, is this account's. */
+  isRecoveryCode(code: string): boolean {
+    try {
+      return toHex(rootFromRecoveryCode(code)) === toHex(this.#connection.keys.root);
+    } catch {
+      return false;
+    }
+  }
+
+  async wraps(options: CallOptions = {}): Promise<WrapLine[]> {
+    const { api } = this.#connection;
+    const { wraps } = await api.json({ method: 'GET', path: '/wraps' }, wrapsSchema, options);
+    return wraps.map((wrap) => {
+      const label = this.#openLabel(wrap.lookup, wrap.label);
+      return { ...wrap, label: label ?? '', isStale: label === undefined };
+    });
+  }
+
+  /** @param lookup hex, as `wraps` names it */
+  async removeWrap(lookup: string, options: CallOptions = {}): Promise<void> {
+    await changeCredential(this.#connection, '/wraps/removal', { lookup }, options);
+  }
+
+  /**
+   * What a program showed last under this name, sealed by the account and kept by its node for the next device; undefined when
+   * there is none that these keys sealed. Nothing proves that it is the newest: it is to be shown until it has been made anew.
+   */
+  async lastView(name: string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
+    const secrets = this.#viewSecrets(name);
+    const request = { method: 'GET', path: `/views/${toHex(secrets.lookup)}` } as const;
+    const { box } = await this.#connection.api.json(request, keptViewSchema, options);
+    try {
+      return box === null ? undefined : openAccountBox(secrets, fromBase64Url(box), VIEW_BYTES_MAX);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** @param contents at most VIEW_BYTES_MAX bytes; how many shows @throws CryptoError `too-large`, ClientError `refused` */
+  async keepView(name: string, contents: Uint8Array, options: CallOptions = {}): Promise<void> {
+    const secrets = this.#viewSecrets(name);
+    const box = toBase64Url(sealAccountBox(secrets, contents, VIEW_BYTES_MAX));
+    const json = { view: toHex(secrets.lookup), box };
+    await this.#connection.api.bytes({ method: 'POST', path: '/views', json }, 1024, options);
+  }
+
+  /** A lock overwrites the keys: what is sealed with the rest, anybody opens. @throws ClientError `no-keys` */
+  #viewSecrets(name: string): AccountSecrets {
+    const { root } = this.#connection.keys;
+    if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');
+    return secretsOfView(root, name);
+  }
+
+  async sessions(options: CallOptions = {}): Promise<SessionLine[]> {
+    const { api } = this.#connection;
+    return (await api.json({ method: 'GET', path: '/sessions' }, sessionsSchema, options)).sessions;
+  }
+
+  async endSession(id: string, options: CallOptions = {}): Promise<void> {
+    await this.#connection.api.bytes({ method: 'DELETE', path: `/sessions/${id}` }, 1024, options);
+  }
+
+  /** Ends all sessions that somebody of the administrator's own institution has at this node. @throws ClientError */
+  async endSessionsOf(person: Uint8Array, options: CallOptions = {}): Promise<void> {
+    const path = `/people/${toHex(person)}/sessions`;
+    await this.#connection.api.bytes({ method: 'DELETE', path }, 1024, options);
+  }
+
+  async endOtherSessions(options: CallOptions = {}): Promise<void> {
+    await this.#connection.api.bytes({ method: 'DELETE', path: '/sessions' }, 1024, options);
+  }
+
+  async #add(unlock: Unlock, label: string, options: CallOptions): Promise<{ lookup: string }> {
+    return await this.#addSecrets(unlock.kind, await secretsOf(this.#place, unlock), label, options);
+  }
+
+  async #addSecrets(
+    kind: WrapKind,
+    secrets: AccountSecrets,
+    label: string,
+    options: CallOptions,
+  ): Promise<{ lookup: string }> {
+    return await addWay(this.#connection, { kind, secrets, label, labelKey: this.#labelKey }, options);
+  }
+
+  /**
+   * Makes the passphrase that this account was opened with anew, when it opened the account alone: from then on another
+   * institution takes part in it. To be called after a sign-in; does nothing otherwise.
+   */
+  async strengthenPassphrase(options: CallOptions = {}): Promise<void> {
+    const way = formerWays.get(this.#connection.keys);
+    if (way === undefined) return;
+    formerWays.delete(this.#connection.keys);
+    await this.#addSecrets('passphrase', way.secrets, way.name, options);
+  }
+
+  get #place(): AccountPlace {
+    const { chainId, nodeId } = this.#connection;
+    return { chainId, nodeId: fromHex(nodeId) };
+  }
+
+  get #labelKey(): Uint8Array {
+    return kdf(DOMAIN.account, this.#connection.keys.root, [utf8('label')], 32);
+  }
+
+  #openLabel(lookup: string, label: string): string | undefined {
+    try {
+      const secrets = { lookup: fromHex(lookup), key: this.#labelKey };
+      return new TextDecoder('utf-8', { fatal: true }).decode(openAccountBox(secrets, fromBase64Url(label)));
+    } catch {
+      return undefined;
+    }
+  }
+}

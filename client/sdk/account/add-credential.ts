@@ -1,0 +1,60 @@
+import { sealAccountBox, toBase64Url, toHex, utf8, wipe, wrapAccount } from '#crypto';
+import type { AccountSecrets } from '#crypto';
+import type { WrapKind } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { changeCredential } from './credential-change.ts';
+import { hardened } from './passphrase-hardening.ts';
+
+export interface Way {
+  readonly kind: WrapKind;
+  readonly secrets: AccountSecrets;
+  readonly label: string;
+  readonly labelKey: Uint8Array;
+  /** What to wrap instead of the root and the account's id. */
+  readonly contents?: Uint8Array;
+}
+
+/**
+ * Keeps the root at the node under one more way into the account; the secrets are wiped.
+ * @throws ClientError `unreachable` for a passphrase while no other institution answers
+ */
+export async function addWay(
+  connection: Connection,
+  { kind, secrets, label, labelKey, contents }: Way,
+  options: CallOptions,
+): Promise<{ lookup: string }> {
+  const { keys } = connection;
+  const inner = contents
+    ? sealAccountBox(secrets, contents)
+    : wrapAccount(secrets, { root: keys.root, person: keys.id });
+  const doors = kind === 'passphrase' ? await doorsTo(connection, inner, secrets, options) : [];
+  wipe(secrets.key);
+  // Only passkeys and recovery codes have no doors: they cannot be guessed.
+  const { lookup, box } = doors[0] ?? { lookup: secrets.lookup, box: inner };
+  const labelled = { lookup, key: labelKey };
+  const json = {
+    lookup: toHex(lookup),
+    kind,
+    box: toBase64Url(box),
+    label: toBase64Url(sealAccountBox(labelled, utf8(label))),
+    ...(doors.length === 0
+      ? {}
+      : { doors: doors.map((one) => ({ lookup: toHex(one.lookup), box: toBase64Url(one.box) })) }),
+  };
+  await changeCredential(connection, '/wraps', json, options);
+  return { lookup: json.lookup };
+}
+
+/** The wrapped root once more under the evaluation of each institution that takes part in the passphrase. */
+async function doorsTo(
+  connection: Connection,
+  inner: Uint8Array,
+  secrets: AccountSecrets,
+  options: CallOptions,
+): Promise<{ lookup: Uint8Array; box: Uint8Array }[]> {
+  const { api, backend } = connection;
+  const way = { api, backend, connect: () => connection };
+  const { doors } = await hardened(way, secrets, { isNew: true }, options);
+  return doors.map((door) => ({ lookup: door.lookup, box: sealAccountBox(door, inner) }));
+}

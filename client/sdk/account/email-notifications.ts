@@ -1,0 +1,44 @@
+import { mailAskedSchema, mailSchema } from '#node/api';
+import type { MailChoice, MailLanguage, MailTopic } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** Whether the institution tells the signed-in person by e-mail that something is new, and of what. */
+export class MailNotices {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  async find(options: CallOptions = {}): Promise<MailChoice> {
+    return await this.#connection.api.json({ method: 'GET', path: '/mail' }, mailSchema, options);
+  }
+
+  /** Gives whether that counts at once; else a code was mailed to the address, for `confirm`. */
+  async choose(
+    choice: {
+      readonly address: string;
+      readonly topics: readonly MailTopic[];
+      readonly language: MailLanguage;
+    },
+    options: CallOptions = {},
+  ): Promise<boolean> {
+    return await this.#ask('/mail', choice, options);
+  }
+
+  /** Gives whether the code was right. */
+  async confirm(code: string, options: CallOptions = {}): Promise<boolean> {
+    return await this.#ask('/mail/confirmation', { code }, options);
+  }
+
+  /** The institution forgets the address. */
+  async stop(options: CallOptions = {}): Promise<void> {
+    await this.#connection.api.bytes({ method: 'DELETE', path: '/mail' }, 1024, options);
+  }
+
+  async #ask(path: string, json: unknown, options: CallOptions): Promise<boolean> {
+    const request = { method: 'POST', path, json } as const;
+    return (await this.#connection.api.json(request, mailAskedSchema, options)).isConfirmed;
+  }
+}

@@ -1,0 +1,103 @@
+import {
+  concatBytes,
+  CryptoError,
+  DOMAIN,
+  equalBytes,
+  fromBase64Url,
+  fromHex,
+  toHex,
+  utf8,
+  verifyTagged,
+} from '#crypto';
+import type { AccountSecrets, Backend } from '#crypto';
+import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
+import { hardeningSchema } from '#node/api';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { NodeApi } from '../transport/http-client.ts';
+import { readRoster } from '../consortium/roster.ts';
+import type { RosterEntry } from '../consortium/roster.ts';
+
+/** What other institutions made of a passphrase: the secrets of one door to the account for each. */
+export interface Hardened {
+  readonly doors: readonly [AccountSecrets, ...AccountSecrets[]];
+  /** The node says that it has passphrases without doors. This may choose an error message and nothing else. */
+  readonly hasFormer: boolean;
+}
+
+export interface HardeningWay {
+  readonly api: NodeApi;
+  readonly backend: Backend;
+  /** What proves the members; asked for once somebody has answered. */
+  connect(): Connection | Promise<Connection>;
+}
+
+/**
+ * Has other institutions evaluate what a passphrase gives, through the node and unseen by it (SCHEME 7). The key of each is
+ * signed by its validator key, which the ledger proves: a node that evaluated by itself could try passphrases afterwards.
+ * No answer of the node makes a client go on without another institution.
+ * @throws ClientError `unreachable` when no other institution answers, `proof-invalid` when the node does not prove its id
+ */
+export async function hardened(
+  { api, backend, connect }: HardeningWay,
+  secrets: AccountSecrets,
+  { isNew }: { readonly isNew: boolean },
+  options: CallOptions,
+): Promise<Hardened> {
+  const item = blindSecrets(backend, secrets);
+  const json = { blinded: toHex(item.blinded), isNew };
+  const request = { method: 'POST', path: '/unlock/evaluations', json } as const;
+  let answer;
+  try {
+    answer = await api.json(request, hardeningSchema, options, isNew ? undefined : 'no-session');
+  } catch (error) {
+    // A node of the first release.
+    throw error instanceof ClientError && error.api?.code === 'not-found' ? noOtherInstitution() : error;
+  }
+  if (answer.answers.length === 0) throw noOtherInstitution();
+  const connection = await connect();
+  const { chainId, nodeId } = connection;
+  const roster = await readRoster(connection, options);
+  verifyNodeId(connection, roster, answer.hostSignature);
+  const members = roster.filter(({ id, isMember }) => isMember && toHex(id) !== nodeId);
+  const doors = answer.answers.flatMap((one) => {
+    const institution = members.find(({ id }) => toHex(id) === one.node);
+    const publicKey = fromHex(one.publicKey);
+    const said = concatBytes(chainId, fromHex(one.node), publicKey);
+    const signature = fromBase64Url(one.signature);
+    const isIts =
+      institution !== undefined &&
+      verifyTagged(backend, DOMAIN.hardeningKey, said, signature, institution.validatorKey);
+    if (!isIts) return [];
+    try {
+      const evaluation = { evaluated: [fromHex(one.evaluated)], proof: fromBase64Url(one.proof) };
+      return [hardenedSecrets(item, evaluation, publicKey)];
+    } catch (error) {
+      if (error instanceof CryptoError) return [];
+      throw error;
+    }
+  });
+  const [first, ...rest] = doors.filter(
+    (door, i) => doors.findIndex((one) => equalBytes(one.lookup, door.lookup)) === i,
+  );
+  if (first === undefined) throw noOtherInstitution();
+  return { doors: [first, ...rest], hasFormer: answer.hasFormer };
+}
+
+const noOtherInstitution = (): ClientError => new ClientError('unreachable', { what: 'other-institutions' });
+
+/** A node that could claim another member's id would pass off its own evaluation as that of another institution. */
+function verifyNodeId(
+  { backend, chainId, nodeId, hostToProve }: Connection,
+  roster: readonly RosterEntry[],
+  signature: string | undefined,
+): void {
+  if (hostToProve === undefined) return;
+  if (signature === undefined)
+    throw new ClientError('proof-invalid', { what: 'the node does not prove its id and may need an update' });
+  const key = roster.find(({ id }) => toHex(id) === nodeId)?.validatorKey;
+  const statement = concatBytes(chainId, fromHex(nodeId), utf8(hostToProve));
+  if (key === undefined || !verifyTagged(backend, DOMAIN.nodeHost, statement, fromBase64Url(signature), key))
+    throw new ClientError('proof-invalid', { what: 'node id' });
+}

@@ -1,0 +1,149 @@
+import { equalBytes, toHex } from '#crypto';
+import { REPORT_RECORDS_MAX } from '#consensus/ledger';
+import type { ReportAction } from '#consensus/ledger';
+import { isLedgerRefusal } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { isPassing } from '../transport/retry.ts';
+import { SEARCH_WINDOW_MS } from '../search/search.ts';
+import type { Hit } from '../search/search.ts';
+import { ReportQueue } from './report-queue.ts';
+import { ReportSender } from './report-sender.ts';
+import type { AccessReport } from './report-sender.ts';
+
+/** As much of a hit as an audit line names. */
+export type ReportedRecord = Pick<Hit, 'patient' | 'recordId'>;
+
+/**
+ * The audit lines for reading somebody else's record with one's own keys. A caller releases nothing before the method has
+ * resolved: then the line is committed or, while the network cannot commit, in the durable `ReportQueue`.
+ */
+export class AccessReports {
+  readonly queue: ReportQueue;
+  readonly #connection: Connection;
+  readonly #sender: ReportSender;
+  /** When a search (by patient) or an opening (by record) was last reported; hex ids, oldest first. */
+  readonly #reportedMs = new Map<string, number>();
+  /** Search lines that are under way, by patient. */
+  readonly #searching = new Map<string, Promise<void>>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    this.#sender = new ReportSender(connection);
+    this.queue = new ReportQueue(connection, this.#sender);
+  }
+
+  /** @throws ClientError */
+  async opened(records: readonly ReportedRecord[], options: CallOptions): Promise<void> {
+    const foreign = records.filter(({ patient }) => !this.#isOwn(patient));
+    const nowMs = this.#connection.clock.now();
+    await this.#secure(reportsOf(foreign, 'open'), options);
+    this.#remember(
+      foreign.map(({ recordId }) => toHex(recordId)),
+      nowMs,
+    );
+  }
+
+  /** Reports those of the records that this client has not reported within the last hour. @throws ClientError */
+  async reopened(records: readonly ReportedRecord[], options: CallOptions): Promise<void> {
+    const due = records.filter(({ recordId }) => !this.#isRecent(toHex(recordId)));
+    await this.opened(due, options);
+  }
+
+  /** One line an hour, without a keyword or a count, as for a delegate's searches. @throws ClientError */
+  async searched(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const name = toHex(patient);
+    // If another search fails to write the line, for example because it was aborted, this one tries for itself.
+    while (this.#searching.has(name)) await this.#searching.get(name)?.catch(() => undefined);
+    if (this.#isOwn(patient) || this.#isRecent(name)) return;
+    const reporting = this.#reportSearch(patient, options).finally(() => this.#searching.delete(name));
+    this.#searching.set(name, reporting);
+    await reporting;
+  }
+
+  async #reportSearch(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const report = { patient, records: [], action: 'search' } as const;
+    const accessedAtMs = this.#connection.clock.now();
+    try {
+      await this.#secure([report], options);
+    } catch (error) {
+      if (isLedgerRefusal(error, 'person-not-active') && (await this.queue.isErased(patient, options)))
+        return;
+      // A former custodian can still match the tags of her old keys. She opens nothing, and the patient sees the search.
+      if (!isLedgerRefusal(error, 'not-permitted') || !(await this.queue.takesLateReports(options)))
+        throw error;
+      await this.#sender.commit({ ...report, accessedAtMs }, options);
+    }
+    this.#remember([toHex(patient)], accessedAtMs);
+  }
+
+  /** A print cannot be held back, so its line is queued before anything is asked of the network. @throws ClientError */
+  async printed(patient: Uint8Array, records: readonly Uint8Array[], options: CallOptions): Promise<void> {
+    if (this.#isOwn(patient)) return;
+    const reports = reportsAbout(patient, records, 'print');
+    if (!(await this.queue.add(reports))) return await this.commit(reports, options);
+    try {
+      await this.queue.flush(options);
+    } catch (error) {
+      if (!isPassing(error)) throw error;
+    }
+  }
+
+  /** Commits the lines, without falling back on the queue. @throws ClientError */
+  async commit(reports: readonly AccessReport[], options: CallOptions): Promise<void> {
+    await Promise.all(reports.map((report) => this.#sender.commit(report, options)));
+  }
+
+  async #secure(reports: readonly AccessReport[], options: CallOptions): Promise<void> {
+    const failures = await this.#sender.commitEach(reports, options);
+    const [first] = failures;
+    if (first === undefined) return;
+    const lasting = failures.find(({ error }) => !isPassing(error));
+    if (lasting !== undefined) throw lasting.error;
+    const unsent = failures.map(({ report }) => report);
+    const isQueued = (await this.queue.mayDefer(unsent, options)) && (await this.queue.add(unsent));
+    if (!isQueued) throw first.error;
+  }
+
+  #isOwn(patient: Uint8Array): boolean {
+    return equalBytes(patient, this.#connection.keys.id);
+  }
+
+  #isRecent(name: string): boolean {
+    const ageMs = this.#connection.clock.now() - (this.#reportedMs.get(name) ?? Number.NEGATIVE_INFINITY);
+    return ageMs >= 0 && ageMs < SEARCH_WINDOW_MS;
+  }
+
+  #remember(names: readonly string[], atMs: number): void {
+    for (const name of this.#reportedMs.keys()) {
+      if (this.#isRecent(name)) break;
+      this.#reportedMs.delete(name);
+    }
+    for (const name of names) {
+      this.#reportedMs.delete(name);
+      this.#reportedMs.set(name, atMs);
+    }
+  }
+}
+
+/** As many lines as it takes to name each record once; one line for no record. */
+export function reportsAbout(
+  patient: Uint8Array,
+  ids: readonly Uint8Array[],
+  action: ReportAction,
+): AccessReport[] {
+  const distinct = [...new Map(ids.map((id) => [toHex(id), id])).values()];
+  const count = Math.max(1, Math.ceil(distinct.length / REPORT_RECORDS_MAX));
+  return Array.from({ length: count }, (_, i) => ({
+    patient,
+    records: distinct.slice(i * REPORT_RECORDS_MAX, (i + 1) * REPORT_RECORDS_MAX),
+    action,
+  }));
+}
+
+function reportsOf(records: readonly ReportedRecord[], action: ReportAction): AccessReport[] {
+  return [...Map.groupBy(records, ({ patient }) => toHex(patient)).values()].flatMap((group) => {
+    const ids = group.map(({ recordId }) => recordId);
+    return group[0] === undefined ? [] : reportsAbout(group[0].patient, ids, action);
+  });
+}

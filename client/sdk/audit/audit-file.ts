@@ -1,0 +1,310 @@
+import { encode, equalBytes, expectBytes, expectInteger, expectMap, toHex } from '#crypto';
+import type { Backend } from '#crypto';
+import type { Header } from '#consensus';
+import { chainIdOf, decodeGenesis, readAudit, readAuditCount, verifyProof } from '#consensus/ledger';
+import type { AuditLine, Genesis, Get, Grant, SetChange, ValidatorHistory } from '#consensus/ledger';
+import {
+  grantCount,
+  grantSegmentFrom,
+  grantSegmentKeys,
+  grantSegmentValue,
+  grantsOfSegment,
+} from './audit-grants.ts';
+import type { GrantSegment } from './audit-grants.ts';
+import { openingOf, ValueReader } from './cbor-stream.ts';
+import type { ByteSource } from './cbor-stream.ts';
+import { segmentKeys } from './audit-segment.ts';
+import { ClientError, proofFault } from '#node/api';
+import type { StateEvidence } from '../ledger/proven-state.ts';
+import { changesField, changesFrom, historyAlong } from '#node/api';
+
+/** Proof of one stretch of a patient's audit list, under one certified head. */
+export interface AuditSegment extends StateEvidence {
+  /** Lines `first` to `first + count - 1`; the first segment also proves the length of the whole list. */
+  readonly first: number;
+  readonly count: number;
+}
+
+/** What an audit file proves to anybody who has the genesis. */
+export interface VerifiedAudit {
+  readonly patient: Uint8Array;
+  /** The list is complete up to this block. */
+  readonly height: number;
+  /** Time of that block. */
+  readonly timeMs: number;
+  readonly lines: readonly AuditLine[];
+  /** Every grant over the patient's records, oldest first, as of `grantsHeight`, which is not below `height`. */
+  readonly grants: readonly Grant[];
+  readonly grantsHeight: number;
+}
+
+/** The same with the number of lines, for who does not keep them. */
+export interface AuditFacts extends Omit<VerifiedAudit, 'lines' | 'grants'> {
+  readonly total: number;
+}
+
+/** What one proof of the file holds: lines from the position `first` on, or grants. */
+export interface AuditStretch extends Pick<VerifiedAudit, 'lines' | 'grants'> {
+  readonly first: number;
+  /** Of the file, that are verified with this. */
+  readonly bytes: number;
+}
+
+/** Largest audit file that is read as a whole. */
+export const AUDIT_FILE_BYTES_MAX = 256 * 1024 * 1024;
+const SEGMENT_LINES_MAX = 512;
+/** In canonical order; `changes` is there when there are any. */
+const MEMBERS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
+
+/**
+ * The self-contained file is canonical DAG-CBOR of chain, patient, segments of grants and of lines. This is all of it but the
+ * last, of which so many follow as `encodeSegment` makes them.
+ */
+export function encodeAuditOpening(init: {
+  readonly chainId: Uint8Array;
+  readonly patient: Uint8Array;
+  readonly grants: readonly GrantSegment[];
+  readonly changes: readonly SetChange[];
+  readonly segments: number;
+}): Uint8Array {
+  const { chainId, patient, changes } = init;
+  const grants = init.grants.map(grantSegmentValue);
+  const members = {
+    format: 'phr-mesh-audit',
+    version: 2,
+    chainId,
+    patient,
+    grants,
+    ...changesField(changes),
+  };
+  return openingOf(members, 'segments', init.segments);
+}
+
+export const encodeSegment = ({ header, certificate, proof, first, count }: AuditSegment): Uint8Array =>
+  encode({ header, certificate, proof, first, count });
+
+/**
+ * Verifies an exported audit offline: every head is certified by a quorum of its validators, every line is
+ * in the state, and the proven length of the list equals the lines in the file, so that none is missing; the same of
+ * the grants.
+ * @throws ClientError `input-invalid` for something else than an audit file of this chain, `proof-invalid`.
+ */
+export function verifyAudit(backend: Backend, genesisBytes: Uint8Array, file: Uint8Array): VerifiedAudit {
+  if (file.length > AUDIT_FILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'audit file' });
+  const source = { size: file.length, read: (at: number, length: number) => file.subarray(at, at + length) };
+  const stretches = auditStretches(backend, genesisBytes, source);
+  const [lines, grants]: [AuditLine[], Grant[]] = [[], []];
+  for (let step = stretches.next(); ; step = stretches.next()) {
+    if (step.done === true) {
+      const { total: _, ...facts } = step.value;
+      return { ...facts, lines, grants };
+    }
+    lines.push(...step.value.lines);
+    grants.push(...step.value.grants);
+  }
+}
+
+/**
+ * As `verifyAudit` for a file of any size, with one proof in memory at a time: first the lines, then the grants. Each stretch is
+ * true when it is given; that none is missing is known at the end.
+ */
+export function* auditStretches(
+  backend: Backend,
+  genesisBytes: Uint8Array,
+  source: ByteSource,
+): Generator<AuditStretch, AuditFacts> {
+  const genesis = decodeGenesis(genesisBytes);
+  const { chainId, patient, changes, ...lists } = shaped(() => readOpening(source));
+  const history = historyOf(backend, genesis, changes);
+  if (!equalBytes(chainId, chainIdOf(genesis)))
+    throw new ClientError('input-invalid', { what: 'another chain' });
+  const file: Reading = { patient, history, bytes: 0 };
+  const facts = yield* checkedLines(file, lists.segments);
+  if (lists.segments.reader.at !== source.size)
+    throw new ClientError('input-invalid', { what: 'audit file' });
+  const grantsHeight = yield* checkedGrants(file, lists.grants);
+  if (grantsHeight < facts.height) throw new ClientError('proof-invalid', { what: 'order of heads' });
+  return { patient, ...facts, grantsHeight };
+}
+
+/** How far a file has come whose writing was broken off. */
+export interface AuditBegun {
+  readonly patient: Uint8Array;
+  /** Its first so many bytes hold, with so many lines of the `total` that it is to have. */
+  readonly bytes: number;
+  readonly lines: number;
+  readonly total: number;
+  /** Of the block up to which it is complete. */
+  readonly timeMs: number;
+  /** Changes of the members that it names. */
+  readonly changes: number;
+}
+
+/** Verifies the beginning of an audit file as far as it holds; undefined when that is no line. */
+export function auditBegun(backend: Backend, genesis: Genesis, source: ByteSource): AuditBegun | undefined {
+  let begun: AuditBegun | undefined;
+  try {
+    const { patient, changes, grants, segments } = shaped(() => readOpening(source));
+    const file: Reading = { patient, history: historyOf(backend, genesis, changes), bytes: 0 };
+    for (const _stretch of checkedGrants(file, grants));
+    for (const { first, lines, total, timeMs } of checkedLines(file, segments)) {
+      const bytes = segments.reader.at;
+      begun = { patient, bytes, lines: first + lines.length, total, timeMs, changes: changes.length };
+    }
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+  }
+  return begun;
+}
+
+interface Reading {
+  readonly patient: Uint8Array;
+  readonly history: ValidatorHistory;
+  bytes: number;
+}
+
+/** A list of the file, with a reader before its first item. */
+interface Items {
+  readonly reader: ValueReader;
+  readonly length: number;
+}
+
+function readOpening(source: ByteSource) {
+  const reader = new ValueReader(source);
+  const size = expectInteger(reader.map(), MEMBERS.length - 1, MEMBERS.length, 'members');
+  const values: Record<string, unknown> = {};
+  const items = (): Items => {
+    const length = expectInteger(reader.list(), 1, source.size, 'items');
+    return { length, reader: new ValueReader(source, reader.at) };
+  };
+  let grants: Items | undefined;
+  for (const name of MEMBERS.filter((one) => one !== 'changes' || size === MEMBERS.length)) {
+    if (reader.value() !== name) throw new ClientError('input-invalid', { what: 'audit file' });
+    if (name === 'grants') {
+      grants = items();
+      for (let i = 0; i < grants.length; i += 1) reader.skip();
+    } else if (name !== 'segments') values[name] = reader.value();
+  }
+  if (values['format'] !== 'phr-mesh-audit' || grants === undefined)
+    throw new ClientError('input-invalid', { what: 'not an audit file' });
+  expectInteger(values['version'], 2, 2, 'version');
+  return {
+    chainId: expectBytes(values['chainId'], 32, 'chainId'),
+    patient: expectBytes(values['patient'], 32, 'patient'),
+    changes: changesFrom(values),
+    grants,
+    segments: items(),
+  };
+}
+
+function* itemsOf<T>(file: Reading, { reader, length }: Items, from: (value: unknown) => T): Generator<T> {
+  for (let i = 0; i < length; i += 1) {
+    const { at } = reader;
+    const item = shaped(() => from(reader.value()));
+    file.bytes += reader.at - at;
+    yield item;
+  }
+}
+
+function shaped<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw cause instanceof ClientError
+      ? cause
+      : new ClientError('input-invalid', { what: 'audit file' }, { cause });
+  }
+}
+
+function bytesOf(value: unknown): Uint8Array {
+  if (!(value instanceof Uint8Array)) throw new ClientError('input-invalid', { what: 'audit segment' });
+  return value;
+}
+
+function segmentFrom(value: unknown): AuditSegment {
+  const one = expectMap(value, ['header', 'certificate', 'proof', 'first', 'count'], 'segment');
+  return {
+    header: bytesOf(one.header),
+    certificate: bytesOf(one.certificate),
+    proof: bytesOf(one.proof),
+    first: expectInteger(one.first, 0, Number.MAX_SAFE_INTEGER, 'first'),
+    count: expectInteger(one.count, 0, SEGMENT_LINES_MAX, 'count'),
+  };
+}
+
+function* checkedLines(
+  file: Reading,
+  segments: Items,
+): Generator<
+  AuditStretch & Pick<AuditFacts, 'total' | 'timeMs'>,
+  Pick<AuditFacts, 'total' | 'height' | 'timeMs'>
+> {
+  const { patient, history } = file;
+  let [total, expected, height, timeMs] = [0, 0, 0, 0];
+  for (const segment of itemsOf(file, segments, segmentFrom)) {
+    const { first, count } = segment;
+    if (first !== total) throw new ClientError('proof-invalid', { what: 'a gap between segments' });
+    const { header, get } = proven(history, segment, segmentKeys(patient, first, count));
+    // Lines never change, so a later head proves them as well; an earlier one would contradict the count.
+    if (header.height < height) throw new ClientError('proof-invalid', { what: 'order of heads' });
+    if (first === 0) {
+      if (height > 0) throw new ClientError('proof-invalid', { what: 'two first segments' });
+      [expected, height, timeMs] = [readAuditCount(get, patient), header.height, header.time];
+    }
+    const lines = Array.from({ length: count }, (_, i) => {
+      const line = readAudit(get, patient, first + i);
+      if (!line) throw new ClientError('proof-invalid', { what: 'a line is missing' });
+      return line;
+    });
+    total += count;
+    yield { first, lines, grants: [], bytes: file.bytes, total: expected, timeMs };
+  }
+  if (total !== expected) throw new ClientError('proof-invalid', { what: 'number of lines', expected });
+  return { total, height, timeMs };
+}
+
+/** Grants can be revoked between two heads: gives the lowest of them. */
+function* checkedGrants(file: Reading, segments: Items): Generator<AuditStretch, number> {
+  const { patient, history } = file;
+  let [total, expected] = [0, 0];
+  let height: number | undefined;
+  for (const segment of itemsOf(file, segments, (value) => grantSegmentFrom(value, bytesOf))) {
+    const { first, ids } = segment;
+    if (first !== total || (height !== undefined && first === 0))
+      throw new ClientError('proof-invalid', { what: 'a gap between grants' });
+    const { header, get } = proven(history, segment, grantSegmentKeys(patient, first, ids));
+    if (first === 0) expected = grantCount(get, patient);
+    height = Math.min(height ?? header.height, header.height);
+    total += ids.length;
+    yield { first, lines: [], grants: grantsOfSegment(get, patient, segment), bytes: file.bytes };
+  }
+  if (total !== expected) throw new ClientError('proof-invalid', { what: 'number of grants', expected });
+  return height ?? 0;
+}
+
+function historyOf(backend: Backend, genesis: Genesis, changes: readonly SetChange[]): ValidatorHistory {
+  try {
+    return historyAlong(backend, genesis, changes);
+  } catch (cause) {
+    throw proofFault('change of the members', cause);
+  }
+}
+
+function proven(
+  history: ValidatorHistory,
+  segment: StateEvidence,
+  keys: Uint8Array[],
+): { header: Header; get: Get } {
+  try {
+    const header = history.verifyHead(segment.header, segment.certificate);
+    const values = verifyProof(header.stateRoot, segment.proof, keys);
+    const get: Get = (key) => {
+      const name = toHex(key);
+      if (!values.has(name)) throw new ClientError('proof-invalid', { what: 'a key is not covered' });
+      return values.get(name);
+    };
+    return { header, get };
+  } catch (cause) {
+    throw proofFault('segment', cause);
+  }
+}

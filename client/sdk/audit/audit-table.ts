@@ -1,0 +1,122 @@
+import { toHex } from '#crypto';
+import type { AuditStretch, VerifiedAudit } from './audit-file.ts';
+import { recordedBy } from './audit.ts';
+import type { PlacedLine } from './audit.ts';
+import { ClientError } from '#node/api';
+
+/** Blocks `from` to `to`, both included. */
+export interface HeightRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A stretch of a verified audit. Nothing in it is left out: it is cut from a list whose length is proven. */
+export interface AuditRange extends HeightRange {
+  readonly patient: Uint8Array;
+  /** Lines of the whole list up to the block that the file proves. */
+  readonly total: number;
+  readonly lines: readonly PlacedLine[];
+}
+
+const COLUMNS = [
+  'position',
+  'height',
+  'time',
+  'kind',
+  'transaction',
+  'actor',
+  'subject',
+  'grant',
+  'request',
+  'action',
+  'recordedBy',
+  'records',
+] as const;
+type Row = Readonly<Record<(typeof COLUMNS)[number], string | number | readonly string[] | null>>;
+
+/**
+ * The lines of some blocks.
+ * @throws ClientError `input-invalid` when the file does not reach that far: then nobody can say what is missing.
+ */
+export function auditRange(audit: VerifiedAudit, range: Partial<HeightRange> = {}): AuditRange {
+  const heights = heightsIn(audit, range);
+  const lines = linesIn({ first: 0, lines: audit.lines }, heights);
+  return { patient: audit.patient, ...heights, total: audit.lines.length, lines };
+}
+
+/** Both ends of a range, by default all. @throws ClientError as `auditRange` */
+export function heightsIn(
+  { height }: Pick<VerifiedAudit, 'height'>,
+  range: Partial<HeightRange>,
+): HeightRange {
+  const [from, to] = [range.from ?? 0, range.to ?? height];
+  if (to > height || from > to)
+    throw new ClientError('input-invalid', { what: 'outside what the file proves', height });
+  return { from, to };
+}
+
+/** Those of a stretch that are of these blocks. */
+export function linesIn(
+  { first, lines }: Pick<AuditStretch, 'first' | 'lines'>,
+  { from, to }: HeightRange,
+): PlacedLine[] {
+  return lines
+    .map((line, i) => ({ ...line, position: first + i }))
+    .filter(({ height }) => height >= from && height <= to);
+}
+
+/** The text of a format: its first line, and then lines of the list, all at once or some at a time. */
+interface AuditTable {
+  head(range: Omit<AuditRange, 'lines'> & { readonly count: number }): string;
+  rows(lines: readonly PlacedLine[]): string;
+}
+
+const TABLES: Readonly<Record<'ndjson' | 'csv', AuditTable>> = {
+  ndjson: {
+    head: ({ patient, from, to, count, total }) =>
+      `${JSON.stringify({ format: 'phr-mesh-audit-lines', version: 1, patient: toHex(patient), from, to, lines: count, total })}\n`,
+    rows: (lines) => lines.map((line) => `${JSON.stringify(rowOf(line))}\n`).join(''),
+  },
+  csv: {
+    head: () => `${COLUMNS.join(',')}\r\n`,
+    rows: (lines) =>
+      lines
+        .map(rowOf)
+        .map((row) => `${COLUMNS.map((column) => cell(row[column])).join(',')}\r\n`)
+        .join(''),
+  },
+};
+
+export const auditTable = (format: keyof typeof TABLES): AuditTable => TABLES[format];
+
+const textOf = (table: AuditTable, range: AuditRange): string =>
+  table.head({ ...range, count: range.lines.length }) + table.rows(range.lines);
+
+/** A line of JSON that says what the list is, then one for each line of it. */
+export const auditNdjson = (range: AuditRange): string => textOf(TABLES.ndjson, range);
+
+/** RFC 4180 with a line of column names. Only ids, numbers, times and kinds: nothing that a table would execute. */
+export const auditCsv = (range: AuditRange): string => textOf(TABLES.csv, range);
+
+function rowOf(line: PlacedLine): Row {
+  const idOrNull = (id: Uint8Array | null): string | null => (id === null ? null : toHex(id));
+  return {
+    position: line.position,
+    height: line.height,
+    time: new Date(line.timeMs).toISOString(),
+    kind: line.kind,
+    transaction: toHex(line.transaction),
+    actor: toHex(line.actor),
+    subject: idOrNull(line.subject),
+    grant: idOrNull(line.grant),
+    request: idOrNull(line.request),
+    action: line.action,
+    recordedBy: recordedBy(line.kind),
+    records: line.records.map(toHex),
+  };
+}
+
+function cell(value: Row[keyof Row]): string {
+  if (value === null) return '';
+  return Array.isArray(value) ? value.join(' ') : String(value);
+}

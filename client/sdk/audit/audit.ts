@@ -1,0 +1,164 @@
+import { readAudit, readAuditCount, stateKeys } from '#consensus/ledger';
+import type { AuditLine, Get, TransactionKind } from '#consensus/ledger';
+import { concatBytes, toHex } from '#crypto';
+import { readEach } from '../ledger/counted-list.ts';
+import type { Newest } from '../ledger/newest-items.ts';
+import { refusalsSchema } from '#node/api';
+import type { NodeRefusal } from '#node/api';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { checkAborted } from '../transport/call-options.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { encodeAuditOpening, encodeSegment } from './audit-file.ts';
+import type { AuditBegun, AuditSegment } from './audit-file.ts';
+import { collectGrants } from './audit-grants.ts';
+import { SEGMENT_LINES, segmentKeys } from './audit-segment.ts';
+
+export type PlacedLine = AuditLine & { readonly position: number };
+
+export interface AuditList {
+  readonly patient: Uint8Array;
+  /** Complete up to this block: the length of the list is proven, and so is every line. */
+  readonly height: number;
+  readonly lines: readonly PlacedLine[];
+}
+
+/**
+ * Whose word a line is. `ledger`: nothing of the kind happens without the line. `client`: what a person opened, searched,
+ * exported or printed with keys of her own, which her client says and no node can see.
+ */
+export function recordedBy(kind: TransactionKind): 'ledger' | 'client' {
+  return kind === 'access.report' || kind === 'access.search' ? 'client' : 'ledger';
+}
+
+/** What the page "Who has seen my data" shows. */
+export class Audit {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Every line about a patient, oldest first. */
+  async whoHasSeen(patient: Uint8Array, options: CallOptions = {}): Promise<AuditList> {
+    const lines: PlacedLine[] = [];
+    let height = 0;
+    for await (const stretch of stretchesOf(this.#connection, patient, options)) {
+      lines.push(...stretch.lines);
+      ({ height } = stretch);
+    }
+    return { patient, height, lines };
+  }
+
+  /** The same one after the other, for a list that is too long to be held. */
+  async *eachLine(patient: Uint8Array, options: CallOptions = {}): AsyncGenerator<PlacedLine> {
+    for await (const { lines } of stretchesOf(this.#connection, patient, options)) yield* lines;
+  }
+
+  /** The newest `limit` lines, or those before a position: as quick in a long list as in a short one. `height` as in `AuditList`. */
+  async newest(
+    patient: Uint8Array,
+    {
+      limit,
+      before = Number.POSITIVE_INFINITY,
+      ...options
+    }: CallOptions & { readonly limit: number; readonly before?: number },
+  ): Promise<Newest<PlacedLine> & { readonly height: number }> {
+    const { get, height } = await this.#connection.state.read([stateKeys.auditCount(patient)], options);
+    const end = Math.min(before, readAuditCount(get, patient));
+    const positions = Array.from({ length: Math.min(limit, end) }, (_, i) => end - 1 - i);
+    const entries = await readEach(
+      this.#connection,
+      positions,
+      (position) => stateKeys.audit(patient, position),
+      (proven, position) => {
+        const line = readAudit(proven, patient, position);
+        if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
+        return { ...line, position };
+      },
+      options,
+    );
+    return { entries, older: end - entries.length, height };
+  }
+
+  /**
+   * What the proxy of this client's node refused, the newest of it: about the caller, or all for an auditor. The node's
+   * word and not proven; other nodes have lists of their own.
+   */
+  async refusals(options: CallOptions = {}): Promise<NodeRefusal[]> {
+    const request = { method: 'GET', path: '/refusals' } as const;
+    return (await this.#connection.api.json(request, refusalsSchema, options)).refusals;
+  }
+
+  /** The same list as a file that proves itself, see `verifyAudit`. */
+  async export(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array> {
+    const pieces: Uint8Array[] = [];
+    try {
+      for await (const piece of this.exportPieces(patient, options)) pieces.push(piece);
+    } catch (error) {
+      // The members changed during the export, so it starts again.
+      if (error instanceof ClientError && error.code === 'contended')
+        return await this.export(patient, options);
+      throw error;
+    }
+    return concatBytes(...pieces);
+  }
+
+  /**
+   * That file piece by piece, with one proof of lines in memory at a time; with `begun` what is to follow that part of it.
+   * @throws ClientError `contended` when the members changed on the way: the file names them first, so it is to be begun anew
+   */
+  async *exportPieces(
+    patient: Uint8Array,
+    init: CallOptions & { readonly begun?: AuditBegun | undefined } = {},
+  ): AsyncGenerator<Uint8Array> {
+    const { begun, ...options } = init;
+    const { chainId, state } = this.#connection;
+    let named = begun?.changes;
+    for await (const { segment, total } of stretchesOf(this.#connection, patient, options, begun)) {
+      if (segment.first === 0) {
+        const grants = await collectGrants(this.#connection, patient, options);
+        const segments = 1 + Math.ceil((total - segment.count) / SEGMENT_LINES);
+        named = state.changes.length;
+        yield encodeAuditOpening({ chainId, patient, grants, changes: state.changes, segments });
+      } else if (state.changes.length !== named) throw new ClientError('contended', { what: 'members' });
+      yield encodeSegment(segment);
+    }
+  }
+}
+
+/**
+ * The count is read first, and with it as many lines as there were then: lines never change, so those that are
+ * read under a later head are the same, and what was added meanwhile is not part of this list.
+ */
+async function* stretchesOf(
+  { state }: Connection,
+  patient: Uint8Array,
+  options: CallOptions,
+  begun?: Pick<AuditBegun, 'lines' | 'total'>,
+): AsyncGenerator<{ lines: PlacedLine[]; segment: AuditSegment; total: number; height: number }> {
+  const counted = await state.read([stateKeys.auditCount(patient)], options);
+  let total = begun?.total ?? readAuditCount(counted.get, patient);
+  let [first, height] = [begun?.lines ?? 0, 0];
+  if (begun !== undefined && first === total) return;
+  do {
+    checkAborted(options);
+    const count = Math.min(SEGMENT_LINES, total - first);
+    const answer = await state.readWithEvidence(segmentKeys(patient, first, count), options);
+    const get: Get = (key) => answer.values.get(toHex(key));
+    if (first === 0) {
+      total = readAuditCount(get, patient);
+      height = answer.header.height;
+      // The first line came between the two reads.
+      if (count === 0 && total > 0) continue;
+    }
+    const lines = Array.from({ length: count }, (_, i) => {
+      const line = readAudit(get, patient, first + i);
+      if (!line) throw new ClientError('proof-invalid', { what: 'an absent line' });
+      return { ...line, position: first + i };
+    });
+    yield { lines, segment: { ...answer.evidence, first, count }, total, height };
+    first += count;
+    options.onProgress?.({ what: 'read', done: first, total });
+  } while (first < total);
+}

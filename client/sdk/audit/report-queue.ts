@@ -1,0 +1,171 @@
+import {
+  decode,
+  DOMAIN,
+  draftKeys,
+  draftSlot,
+  encode,
+  equalBytes,
+  hash,
+  openDraft,
+  sealDraft,
+  toHex,
+  utf8,
+} from '#crypto';
+import type { DraftKeys } from '#crypto';
+import {
+  inChargeKeys,
+  inChargeOf,
+  readCovers,
+  readPerson,
+  RULES,
+  rulesAt,
+  stateKeys,
+} from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { AccessReport, ReportSender } from './report-sender.ts';
+
+/** Storage that outlives the process or the tab. Names are lower-case hex, and entries are sealed. */
+export interface ReportStore {
+  /** The entries whose names begin with `prefix`. */
+  list(prefix: string): Promise<ReadonlyMap<string, Uint8Array>>;
+  /** Resolves only when the entry is durable, and rejects otherwise. */
+  put(name: string, box: Uint8Array): Promise<void>;
+  delete(name: string): Promise<void>;
+}
+
+const REPORT_BYTES_MAX = 4096;
+
+/**
+ * Audit lines that wait on this device until the network commits again. A line leaves the queue when it is committed or its
+ * patient is proven erased, never on a node's word that it was refused. A crash between commit and removal sends it twice.
+ */
+export class ReportQueue {
+  readonly #connection: Connection;
+  readonly #sender: ReportSender;
+  #flushed: Promise<unknown> = Promise.resolve();
+
+  constructor(connection: Connection, sender: ReportSender) {
+    this.#connection = connection;
+    this.#sender = sender;
+  }
+
+  /** Whether the rules in force take a line after the sender's right has ended. */
+  async takesLateReports(options: CallOptions): Promise<boolean> {
+    const { get, height } = await this.#connection.state.read([stateKeys.rules()], options);
+    return rulesAt(get, height + 1) >= RULES.lateReports;
+  }
+
+  /** Whether reading may go on with these lines queued: the proven state would take them now, and will take them late. */
+  async mayDefer(reports: readonly AccessReport[], asked: CallOptions): Promise<boolean> {
+    // The state as it is now, not as a long list first read it.
+    const { known: _, ...options } = asked;
+    const { clock, keys, reportStore, state } = this.#connection;
+    if (reportStore === undefined || !(await this.takesLateReports(options))) return false;
+    const patients = [...new Map(reports.map(({ patient }) => [toHex(patient), patient])).values()];
+    const { get, header } = await state.read(patients.flatMap(inChargeKeys), options);
+    const namers = patients.flatMap((patient) => readCovers(get, patient).map(({ by }) => by));
+    const people = await state.read([keys.id, ...patients, ...namers].map(stateKeys.person), options);
+    const statusOf = (id: Uint8Array): string | undefined => readPerson(people.get, id)?.status;
+    const isActive = (id: Uint8Array): boolean => statusOf(id) === 'active';
+    // Block time stands still without a quorum, but a cover or a guardianship still runs out.
+    const nowMs = Math.max(clock.now(), header?.time ?? 0);
+    const isInCharge = (patient: Uint8Array): boolean =>
+      statusOf(patient) !== 'revoked' &&
+      inChargeOf(get, patient, nowMs, isActive).some((id) => equalBytes(id, keys.id));
+    return isActive(keys.id) && patients.every(isInCharge);
+  }
+
+  /** @returns whether the lines are durable; false without a store, and when it fails */
+  async add(reports: readonly AccessReport[]): Promise<boolean> {
+    const { clock, reportStore } = this.#connection;
+    if (reportStore === undefined) return false;
+    const keys = this.#keys();
+    const accessedAtMs = Math.floor(clock.now());
+    const written = await Promise.allSettled(
+      reports.map(async (report) => {
+        const name = this.#prefix() + crypto.randomUUID().replaceAll('-', '');
+        const plaintext = encode({ ...report, accessedAtMs });
+        await reportStore.put(name, sealDraft(keys, slotOf(keys, name), plaintext));
+      }),
+    );
+    return written.every(({ status }) => status === 'fulfilled');
+  }
+
+  /** Number of records in the queued lines. A line that names none, or does not open, counts as one. */
+  async size(): Promise<number> {
+    const reports = [...(await this.#list()).values()];
+    return reports.reduce((sum, report) => sum + Math.max(1, report?.records.length ?? 0), 0);
+  }
+
+  /**
+   * Sends every queued line; one that fails holds up no other.
+   * @throws ClientError when a line stays queued, `record-invalid` if it does not open with the present keys
+   */
+  flush(options: CallOptions): Promise<void> {
+    // Two at once would send each line twice.
+    const mine = this.#flushed.then(() => this.#flush(options));
+    this.#flushed = mine.catch(() => undefined);
+    return mine;
+  }
+
+  async #flush(options: CallOptions): Promise<void> {
+    const queued = await this.#list();
+    if (queued.size === 0) return;
+    const isLate = await this.takesLateReports(options);
+    const outcomes = await Promise.allSettled(
+      [...queued].map(async ([name, report]) => {
+        if (report === undefined) throw new ClientError('record-invalid', { what: 'queued audit line' });
+        const { accessedAtMs: _, ...plain } = report;
+        try {
+          await this.#sender.commit(isLate ? report : plain, { ...options, reports: 'later' });
+        } catch (error) {
+          if (!(await this.isErased(report.patient, options))) throw error;
+        }
+        await this.#connection.reportStore?.delete(name);
+      }),
+    );
+    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  }
+
+  /** Whether the patient is proven erased, and so has no audit list any more. */
+  async isErased(patient: Uint8Array, options: CallOptions): Promise<boolean> {
+    const { get } = await this.#connection.state.read([stateKeys.person(patient)], options);
+    return readPerson(get, patient)?.status === 'revoked';
+  }
+
+  /** By name; undefined for a line that does not open. */
+  async #list(): Promise<Map<string, AccessReport | undefined>> {
+    const boxes = (await this.#connection.reportStore?.list(this.#prefix())) ?? [];
+    const open = (name: string, box: Uint8Array): AccessReport | undefined => {
+      const former = (this.#connection.keys.former ?? []).map(({ root, id }) => draftKeys(root, id));
+      return [this.#keys(), ...former].map((keys) => reportIn(keys, name, box)).find(Boolean);
+    };
+    return new Map([...boxes].map(([name, box]) => [name, open(name, box)]));
+  }
+
+  /** Follows from the person's id, not from her keys: after a change of keys, older lines are still noticed. */
+  #prefix(): string {
+    const { chainId, keys } = this.#connection;
+    return toHex(hash(DOMAIN.draft, utf8('audit lines'), chainId, keys.id)).slice(0, 32);
+  }
+
+  /** @throws ClientError `no-keys` after a lock has overwritten the root: anybody could open what is sealed under zeros */
+  #keys(): DraftKeys {
+    const { root, id } = this.#connection.keys;
+    if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');
+    return draftKeys(root, id);
+  }
+}
+
+const slotOf = (keys: DraftKeys, name: string): Uint8Array => draftSlot(keys, `audit line/${name}`);
+
+function reportIn(keys: DraftKeys, name: string, box: Uint8Array): AccessReport | undefined {
+  try {
+    // Authenticated under this person's key, so `add` wrote it.
+    return decode(openDraft(keys, slotOf(keys, name), box), REPORT_BYTES_MAX) as AccessReport;
+  } catch {
+    return undefined;
+  }
+}

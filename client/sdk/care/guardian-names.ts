@@ -1,0 +1,89 @@
+import { decode, DOMAIN, encode, equalBytes, expectList, expectMap, hash, openBox, sealBox } from '#crypto';
+import type { CID } from '#crypto';
+import { readFormerKeys, readPerson, stateKeys } from '#consensus/ledger';
+import type { Guardianship, Person } from '#consensus/ledger';
+import { withOneOf } from '../key-rotation/former-keys.ts';
+import { Profiles } from '../people/profile.ts';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+const NAME_LENGTH_MAX = 200;
+const BLOCK_BYTES_MAX = 8 * 1024;
+
+const contextOf = ({ chainId }: Connection, from: Uint8Array, to: Uint8Array): Uint8Array =>
+  hash(DOMAIN.message, chainId, from, to);
+
+/**
+ * Tells patient and guardian who the other is, sealed in the block that a proposal links: the names of patients are known to
+ * their institution's administrators alone. Null when this administrator knows neither name.
+ */
+export async function storeNames(
+  connection: Connection,
+  pair: { readonly patient: Uint8Array; readonly guardian: Uint8Array },
+  options: CallOptions,
+): Promise<CID | null> {
+  const { backend, blocks, keys, state } = connection;
+  const { get } = await state.read(
+    [stateKeys.person(pair.patient), stateKeys.person(pair.guardian)],
+    options,
+  );
+  const [patient, guardian] = [readPerson(get, pair.patient), readPerson(get, pair.guardian)];
+  if (patient === undefined || guardian === undefined) return null;
+  const profiles = new Profiles(connection);
+  const boxFor = async (to: Person, other: Person) => {
+    const name = await nameOf(profiles, other, options);
+    if (name === '') return [];
+    const box = sealBox(backend, {
+      sender: { id: keys.id, secretKey: keys.sign.secretKey },
+      recipientSeal: to.keys.seal,
+      context: contextOf(connection, keys.id, to.id),
+      plaintext: encode({ name, salt: backend.random(16) }),
+    });
+    return [{ to: to.id, box }];
+  };
+  const boxes = [...(await boxFor(patient, guardian)), ...(await boxFor(guardian, patient))];
+  if (boxes.length === 0) return null;
+  const [link] = await blocks.put([{ codec: 'raw', bytes: encode({ version: 1, boxes }) }], options);
+  return link ?? null;
+}
+
+async function nameOf(profiles: Profiles, person: Person, options: CallOptions): Promise<string> {
+  try {
+    const profile = await profiles.of(person, options);
+    return profile === undefined ? '' : `${profile.family.toUpperCase()}, ${profile.given}`;
+  } catch (error) {
+    // A guardianship does not wait for a name that can not be read.
+    if (error instanceof ClientError && options.signal?.aborted !== true) return '';
+    throw error;
+  }
+}
+
+/** Who the other one of a guardianship is, for patient and guardian; empty where that was not said. */
+export async function openName(
+  connection: Connection,
+  { reason, createdBy }: Pick<Guardianship, 'reason' | 'createdBy'>,
+  options: CallOptions,
+): Promise<string> {
+  if (reason === null) return '';
+  const { backend, blocks, keys, state } = connection;
+  const block = await blocks.get(reason, options);
+  const { get } = await state.read([stateKeys.person(createdBy), stateKeys.keyHistory(createdBy)], options);
+  const holders = [readPerson(get, createdBy)?.keys ?? [], readFormerKeys(get, createdBy)].flat();
+  const signKeys = holders.map(({ sign }) => sign);
+  try {
+    const { boxes } = expectMap(decode(block, BLOCK_BYTES_MAX), ['version', 'boxes'], 'names');
+    const entries = expectList(boxes, 1, 2, 'boxes').map((value) => expectMap(value, ['to', 'box'], 'box'));
+    const mine = entries.find(({ to }) => to instanceof Uint8Array && equalBytes(to, keys.id))?.box;
+    if (!(mine instanceof Uint8Array)) return '';
+    const context = contextOf(connection, createdBy, keys.id);
+    const plaintext = withOneOf(signKeys, (senderPublicKey) =>
+      openBox(backend, { senderPublicKey, senderId: createdBy, recipient: keys.seal, context, box: mine }),
+    );
+    const { name } = expectMap(decode(plaintext, BLOCK_BYTES_MAX), ['name', 'salt'], 'name');
+    return typeof name === 'string' ? name.slice(0, NAME_LENGTH_MAX) : '';
+  } catch {
+    // Of another program: the ground of a guardianship may be any sealed block.
+    return '';
+  }
+}

@@ -1,0 +1,131 @@
+import { equalBytes } from '#crypto';
+import {
+  guardianKeys,
+  readCovers,
+  readGuardianshipsAt,
+  readPerson,
+  RULES,
+  rulesAt,
+  stateKeys,
+} from '#consensus/ledger';
+import type { Cover, Guardianship, GuardianshipAt } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { readList } from '../ledger/counted-list.ts';
+import { openName, storeNames } from './guardian-names.ts';
+import type { Submitted } from '../ledger/submission.ts';
+
+/** Who acts in whose place: guardians for patients, doctors for doctors. */
+export class Guardians {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+
+  constructor(connection: Connection, keyrings: Keyrings) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+  }
+
+  /**
+   * By an administrator of the patient's home, at most two years ahead; a second one confirms. The two learn each other's
+   * name, see `otherName`.
+   */
+  async propose(
+    init: { readonly patient: Uint8Array; readonly guardian: Uint8Array; readonly untilMs: number },
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const { patient, guardian, untilMs } = init;
+    const reason = await storeNames(this.#connection, { patient, guardian }, options);
+    const body = { patient, guardian, untilMs, reason };
+    return await this.#connection.submission.submit('guardianship.create', body, options);
+  }
+
+  /** For the patient the guardian's name, for the guardian the patient's; empty when nobody said it. */
+  async otherName(
+    guardianship: Pick<Guardianship, 'reason' | 'createdBy'>,
+    options: CallOptions = {},
+  ): Promise<string> {
+    return await openName(this.#connection, guardianship, options);
+  }
+
+  /** By a second administrator. The guardianship then waits seven days, unless it is accepted or vouched for. */
+  async confirm(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const body = { patient, guardian };
+    return await this.#connection.submission.submit('guardianship.confirm', body, options);
+  }
+
+  /**
+   * By the patient: starts a confirmed guardianship at once and gives the guardian the keys of her whole record. Repeating
+   * it after an interruption only gives the keys again.
+   */
+  async accept(guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.vouch(this.#connection.keys.id, guardian, options);
+  }
+
+  /**
+   * As `accept`, by a doctor in charge for a patient who cannot decide. The doctor must have checked who holds the
+   * guardian's account. The patient cannot end a guardianship that a doctor vouched for.
+   * @throws ClientError `not-found` without a confirmed guardianship
+   */
+  async vouch(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const { state, submission, genesis } = this.#connection;
+    const { get, height, header } = await state.read(
+      [stateKeys.rules(), stateKeys.person(guardian), ...guardianKeys(patient)],
+      options,
+    );
+    const found = readGuardianshipsAt(get, patient, header?.time ?? genesis.timeMs).find((one) =>
+      equalBytes(one.guardian, guardian),
+    );
+    const guardianKey = readPerson(get, guardian)?.keys.sign;
+    if (guardianKey === undefined || (found?.status !== 'waiting' && found?.status !== 'active'))
+      throw new ClientError('not-found', { what: 'guardianship' });
+    if (found.agreedBy === null && rulesAt(get, height + 1) >= RULES.objections) {
+      const body = { patient, guardian, guardianKey, confirmedHeight: found.changedHeight };
+      await submission.submit('guardianship.accept', body, options);
+    }
+    return await this.#keyrings.give(patient, [guardian], options);
+  }
+
+  /** Ends a guardianship, or objects to one that has not started. LEDGER.md says who may. */
+  async end(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('guardianship.end', { patient, guardian }, options);
+  }
+
+  /** All guardianships of a patient, proposed and past ones too, with their status at the time of the newest block. */
+  async of(patient: Uint8Array, options: CallOptions = {}): Promise<GuardianshipAt[]> {
+    const { state, genesis } = this.#connection;
+    const { get, header } = await state.read(guardianKeys(patient), options);
+    return readGuardianshipsAt(get, patient, header?.time ?? genesis.timeMs);
+  }
+
+  /** Patients for whom somebody is or was proposed as guardian. */
+  async wards(guardian: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
+    return await readList(this.#connection, 'wards-of', guardian, options);
+  }
+
+  /** Names up to 16 doctors as cover, at most 92 days ahead, and gives them the keys. */
+  async cover(
+    init: { readonly patient: Uint8Array; readonly doctors: readonly Uint8Array[]; readonly untilMs: number },
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const { patient, doctors, untilMs } = init;
+    // First, because the ledger drops covers that ran out when a new one is named, and with them the sign that they had keys.
+    const { seeds } = await this.#keyrings.loadToSeal(patient, options);
+    const { keys, submission } = this.#connection;
+    const named = await submission.submit('cover.create', { patient, doctors, untilMs }, options);
+    if (seeds.length > 0 || equalBytes(patient, keys.id))
+      await this.#keyrings.give(patient, doctors, options);
+    return named;
+  }
+
+  async endCover(patient: Uint8Array, doctor: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('cover.end', { patient, doctor }, options);
+  }
+
+  /** Cover that was named and not ended; what is over by time may still be in the list. */
+  async covers(patient: Uint8Array, options: CallOptions = {}): Promise<Cover[]> {
+    const proven = await this.#connection.state.read([stateKeys.covers(patient)], options);
+    return readCovers(proven.get, patient);
+  }
+}

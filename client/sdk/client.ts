@@ -1,0 +1,208 @@
+import { fromBase64Url, fromHex } from '#crypto';
+import type { Backend, CID, PersonKeys } from '#crypto';
+import type { Header } from '#consensus';
+import type { Bodies, Genesis, Receipt, TransactionKind } from '#consensus/ledger';
+import { Account, unlockAccount } from './account/account.ts';
+import { withFormerKeys } from './key-rotation/former-roots.ts';
+import type { AccountAccess } from './key-rotation/key-replacement.ts';
+import { certifiedHeadSchema, statusSchema } from '#node/api';
+import type { NodeStatus } from '#node/api';
+import type { StoredBlock } from './transport/block-client.ts';
+import { ClientError } from '#node/api';
+import { Connection } from './connection.ts';
+import type { ConnectionInit } from './connection.ts';
+import type { CallOptions } from './transport/call-options.ts';
+import { Profiles } from './people/profile.ts';
+import type { ProvenValues } from './ledger/proven-state.ts';
+import type { Submitted } from './ledger/submission.ts';
+import type { Vault } from './account/vault.ts';
+import { Advice } from './sharing/consults.ts';
+import { Audit } from './audit/audit.ts';
+import { Care } from './care/care.ts';
+import { Chain } from './ledger/chain.ts';
+import { Consortium } from './consortium/consortium.ts';
+import { Emergencies } from './emergency/emergency.ts';
+import { EmergencyUpkeep } from './emergency/summary-updater.ts';
+import { Erasure } from './records/erasure.ts';
+import type { SignInOptions } from './transport/session.ts';
+import { Files } from './files/files.ts';
+import { Guardians } from './care/guardians.ts';
+import { Identities } from './people/identity-matching.ts';
+import { MailNotices } from './account/email-notifications.ts';
+import { People } from './people/people.ts';
+import { Records } from './records/records.ts';
+import { AnsweredUploader } from './records/idempotent-uploader.ts';
+import { Recoveries } from './account/recovery.ts';
+import { Rotation } from './key-rotation/rotation.ts';
+import { Sharing } from './sharing/sharing.ts';
+import { Keyrings } from './keyring/keyring.ts';
+
+/**
+ * A person's (or device's) client: keys stay here, everything that matters in an answer is verified against the
+ * genesis file, and a node that shows an older state than was seen before is refused.
+ */
+export interface PhrClient {
+  readonly backend: Backend;
+  readonly genesis: Genesis;
+  readonly chainId: Uint8Array;
+  readonly nodeId: Uint8Array;
+  /** @throws ClientError `no-keys` */
+  readonly keys: PersonKeys;
+  /** What to keep for the next time, through `sealVault`; brought up to date by every call. */
+  readonly vault: Vault;
+  /** Evidence files that came up so far: lying proxies, two certificates for one height. */
+  readonly evidence: readonly Uint8Array[];
+  /**
+   * The node's own word on itself and the network: not proven, but for an alarm.
+   * @throws ClientError `ledger-forked` when the node proves that two blocks of one height are certified
+   */
+  status(options?: CallOptions): Promise<NodeStatus>;
+  /** The newest head that the node shows, verified. */
+  head(options?: CallOptions): Promise<Header>;
+  signIn(options?: SignInOptions): Promise<{ expiresAtMs: number }>;
+  signOut(options?: CallOptions): Promise<void>;
+  /** State keys (`stateKeys` of #consensus/ledger) with proven values or proven absences. */
+  read(keys: readonly Uint8Array[], options?: CallOptions): Promise<ProvenValues>;
+  /** Signs and submits; resolves when it is committed and its effect on the nonce is proven. */
+  submit<K extends TransactionKind>(kind: K, body: Bodies[K], options?: CallOptions): Promise<Submitted>;
+  put(blocks: readonly StoredBlock[], options?: CallOptions): Promise<CID[]>;
+  get(cid: CID, options?: CallOptions): Promise<Uint8Array>;
+  receipts(args: { patient: Uint8Array; headers: readonly CID[] }, options?: CallOptions): Promise<Receipt[]>;
+  readonly account: Account;
+  readonly profiles: Profiles;
+  /** Messages between the issuer of a grant and its delegate. */
+  readonly advice: Methods<Advice>;
+  readonly audit: Methods<Audit>;
+  readonly care: Methods<Care>;
+  /** Certified blocks, one by one. */
+  readonly chain: Methods<Chain>;
+  readonly consortium: Methods<Consortium>;
+  readonly emergencies: Methods<Emergencies>;
+  readonly erasure: Methods<Erasure>;
+  readonly files: Methods<Files>;
+  readonly guardians: Methods<Guardians>;
+  readonly identities: Methods<Identities>;
+  readonly mail: Methods<MailNotices>;
+  readonly people: Methods<People>;
+  readonly records: Methods<Records>;
+  readonly recoveries: Methods<Recoveries>;
+  readonly rotation: Methods<Rotation>;
+  readonly sharing: Methods<Sharing>;
+}
+
+/** The public methods of a class, without its private fields, so that a program can substitute its own object. */
+type Methods<T> = Pick<T, keyof T>;
+
+/** A client of one node. @throws LedgerError `genesis-malformed`, CryptoError `encoding` for a bad node id. */
+export function createClient(init: ConnectionInit): PhrClient {
+  const connection = new Connection(init);
+  const { api, state, session, submission, blocks } = connection;
+  const keyrings = new Keyrings(connection);
+  const { records, upkeep } = recordsWithUpkeep(connection, keyrings);
+  const sharing = new Sharing(connection, keyrings);
+  return {
+    backend: connection.backend,
+    genesis: connection.genesis,
+    chainId: connection.chainId,
+    nodeId: fromHex(init.nodeId),
+    get keys() {
+      return connection.keys;
+    },
+    get vault() {
+      connection.vault.newestHeight = Math.max(connection.vault.newestHeight, state.newestHeight);
+      return connection.vault;
+    },
+    get evidence() {
+      return connection.evidence.files;
+    },
+    status: async (options = {}) => {
+      const ask = (path: string): Promise<NodeStatus> =>
+        api.json({ method: 'GET', path }, statusSchema, options, 'no-session');
+      const status = await ask('/status/details').catch((error: unknown) => {
+        // Release 0.1.0 has no details.
+        if (error instanceof ClientError && error.api?.code === 'not-found') return ask('/status');
+        throw error;
+      });
+      if (status.fork) await state.acceptFork(fromBase64Url(status.fork.evidence), init.genesis);
+      return status;
+    },
+    head: async (options = {}) => {
+      const request = { method: 'GET', path: '/head' } as const;
+      const answer = await api.json(request, certifiedHeadSchema, options, 'no-session');
+      return await state.acceptHead(fromBase64Url(answer.header), fromBase64Url(answer.certificate), options);
+    },
+    signIn: (options) => session.signIn(options),
+    signOut: (options) => session.signOut(options),
+    read: (keys, options) => state.read(keys, options),
+    submit: (kind, body, options) => submission.submit(kind, body, options),
+    put: (list, options) => blocks.put(list, options),
+    get: (cid, options) => blocks.get(cid, options),
+    receipts: (args, options) => blocks.receipts(args, options),
+    account: new Account(connection),
+    profiles: new Profiles(connection),
+    advice: bindMethods(new Advice(connection)),
+    audit: bindMethods(new Audit(connection)),
+    care: bindMethods(new Care(connection, keyrings)),
+    chain: bindMethods(new Chain(connection)),
+    consortium: bindMethods(new Consortium(connection)),
+    emergencies: bindMethods(new Emergencies(connection, upkeep)),
+    erasure: bindMethods(
+      new Erasure(connection, (patient, options) => upkeep.afterErasure(patient, options)),
+    ),
+    files: bindMethods(new Files(connection, { keyrings, records, sharing })),
+    guardians: bindMethods(new Guardians(connection, keyrings)),
+    identities: bindMethods(new Identities(connection)),
+    mail: bindMethods(new MailNotices(connection)),
+    people: bindMethods(new People(connection)),
+    records: bindMethods(records),
+    recoveries: bindMethods(new Recoveries(connection, keyrings)),
+    rotation: bindMethods(new Rotation(connection, accountAccess(init, connection))),
+    sharing: bindMethods(sharing),
+  };
+}
+
+/** The same node and vault for other keys. Kept keyrings are left out, because they are sealed under one root. */
+function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): AccountAccess {
+  const { keptKeyrings: _, ...shared } = init;
+  const { baseUrl, backend, genesis: genesisBytes, members, fetch } = init;
+  const node = { baseUrl, backend, genesisBytes, members, chainId, vault, ...(fetch && { fetch }) };
+  return {
+    clientOf: (keys) => createClient({ ...shared, vault, keys }),
+    withFormerKeys: (keys, options) => withFormerKeys(node, keys, options),
+    unlock: (unlock, options) => unlockAccount({ ...node, nodeId: fromHex(init.nodeId) }, unlock, options),
+  };
+}
+
+/** Records whose uploads and key generations keep the emergency summary current. */
+function recordsWithUpkeep(
+  connection: Connection,
+  keyrings: Keyrings,
+): { records: Records; upkeep: EmergencyUpkeep } {
+  const uploader = new AnsweredUploader(connection, keyrings);
+  const records = new Records(connection, keyrings, {
+    async upload(init, options = {}) {
+      const uploaded = await uploader.upload(init, options);
+      await upkeep.afterUpload(init, uploaded, options);
+      return uploaded;
+    },
+  });
+  const upkeep: EmergencyUpkeep = new EmergencyUpkeep({ connection, keyrings, records, uploader });
+  keyrings.afterRenewal((patient, options) => upkeep.afterRenewal(patient, options));
+  return { records, upkeep };
+}
+
+/** Binds own and inherited methods, so that programs can detach them: `const { upload } = client.records`. */
+function bindMethods<T extends object>(part: T): Methods<T> {
+  const methods: Record<string, unknown> = {};
+  for (
+    let from: object | null = part;
+    from !== null && from !== Object.prototype;
+    from = Reflect.getPrototypeOf(from)
+  ) {
+    for (const name of Object.getOwnPropertyNames(from)) {
+      const method: unknown = Reflect.get(part, name);
+      if (name !== 'constructor' && typeof method === 'function') methods[name] = method.bind(part);
+    }
+  }
+  return methods as Methods<T>;
+}

@@ -1,0 +1,54 @@
+import { fromHex, nobleBackend, toHex } from '#crypto';
+import type { Backend, PersonKeys } from '#crypto';
+import { chainIdOf, decodeGenesis } from '#consensus/ledger';
+import { unlockAccount } from './account/account.ts';
+import type { Unlock } from './account/account.ts';
+import { withFormerKeys } from './key-rotation/former-roots.ts';
+import { emptyVault } from './account/vault.ts';
+import { statusSchema } from '#node/api';
+import { createClient } from './client.ts';
+import type { PhrClient } from './client.ts';
+import { ClientError } from '#node/api';
+import type { ConnectionInit } from './connection.ts';
+import type { CallOptions } from './transport/call-options.ts';
+import { NodeApi } from './transport/http-client.ts';
+
+/** Whose client it is: keys at hand, or a way into an account as the pages know it. */
+type WayIn =
+  | { readonly keys: PersonKeys; readonly unlock?: never }
+  | { readonly unlock: Unlock; readonly keys?: never };
+
+export type ConnectInit = WayIn &
+  Pick<ConnectionInit, 'genesis' | 'vault' | 'members' | 'fetch' | 'reportStore'> & {
+    /** Origin of the institution's node, such as `https://phr.hospital.example`. */
+    readonly node: string;
+    /** The one for browsers when absent; `phr-mesh/native` has a faster one for Node. */
+    readonly backend?: Backend;
+  };
+
+/**
+ * A person's client at her own node, which must be a member of the network of this genesis. Sessions start by
+ * themselves with the first call that needs one.
+ * @throws ClientError `not-found` for a node of another network, `members-unconfirmed` (see `members`);
+ * CryptoError `open-failed` when the account does not open
+ */
+export async function connect(init: ConnectInit, options: CallOptions = {}): Promise<PhrClient> {
+  const { node: baseUrl, backend = nobleBackend, genesis, vault = emptyVault(), members } = init;
+  const fetchFunction: typeof fetch = init.fetch ?? ((input, request) => globalThis.fetch(input, request));
+  const api = new NodeApi(baseUrl, fetchFunction);
+  const { node: nodeId } = await api.json(
+    { method: 'GET', path: '/status' },
+    statusSchema,
+    options,
+    'no-session',
+  );
+  const shared = { baseUrl, backend, fetch: fetchFunction, vault, members, isNodeIdClaimed: true };
+  const place = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
+  const opened = init.keys ?? (await unlockAccount(place, init.unlock, options));
+  const keys = await withFormerKeys(place, opened, options);
+  const client = createClient({ ...shared, genesis, nodeId, keys, reportStore: init.reportStore });
+  const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
+  if (!isFounder && !(await client.consortium.members(options)).some(({ id }) => toHex(id) === nodeId))
+    throw new ClientError('not-found', { what: 'node' });
+  return client;
+}

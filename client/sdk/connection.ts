@@ -1,0 +1,113 @@
+import type { Backend, PersonKeys } from '#crypto';
+import { chainIdOf, decodeGenesis } from '#consensus/ledger';
+import type { Genesis } from '#consensus/ledger';
+import { BlockExchange } from './transport/block-client.ts';
+import { ClientError } from '#node/api';
+import { EvidenceShelf } from './evidence/evidence-store.ts';
+import { GoodSignatures } from './ledger/signature-preverifier.ts';
+import { MemberHistory } from './ledger/member-history.ts';
+import { NodeApi } from './transport/http-client.ts';
+import { ProvenState } from './ledger/proven-state.ts';
+import { Session } from './transport/session.ts';
+import { Submission } from './ledger/submission.ts';
+import { emptyVault } from './account/vault.ts';
+import type { KeptKeyrings } from './keyring/open-keyring.ts';
+import type { ReportStore } from './audit/report-queue.ts';
+import type { Vault } from './account/vault.ts';
+
+export interface ConnectionInit {
+  /** Origin of the node, without the API prefix. */
+  readonly baseUrl: string;
+  /** Canonical genesis bytes, from a source that the person trusts: everything is verified against them. */
+  readonly genesis: Uint8Array;
+  /** Id of the node as hex: a sign-in is made for this node only. */
+  readonly nodeId: string;
+  /** Set when `nodeId` came from the node itself. The node must then prove the id before a passphrase is used. */
+  readonly isNodeIdClaimed?: boolean | undefined;
+  readonly backend: Backend;
+  readonly keys?: PersonKeys;
+  /** What the person's device remembered; a fresh one when absent. */
+  readonly vault?: Vault | undefined;
+  /**
+   * Confirms a change of members that happened while this client was away for more than 30 days (counted from the genesis
+   * when there is no vault): the fingerprint of the current members in hex, from a trusted source, or `'trust-node'` to
+   * accept the certified changes that the node shows.
+   */
+  readonly members?: string | undefined;
+  readonly fetch?: typeof fetch | undefined;
+  readonly clock?: { now(): number };
+  /** Where a search compares: see `SearchResult.matched`. `questions` is for who can not hold the log of a life. */
+  readonly matching?: 'device' | 'questions';
+  /** Asked for with the first keyring of somebody else. */
+  readonly keptKeyrings?: () => Promise<KeptKeyrings>;
+  /**
+   * Lets a doctor or guardian read while the network cannot commit: audit lines wait here, and the program must call
+   * `Records.flushReports` at its start and from time to time. Without it, nothing opens before its line is committed.
+   */
+  readonly reportStore?: ReportStore | undefined;
+}
+
+/** One person's (or device's) verified way to the network through one node. The nouns of the client share it. */
+export class Connection {
+  /** Remembers which of the signatures were found good. */
+  readonly backend: Backend;
+  readonly signatures: GoodSignatures;
+  readonly genesisBytes: Uint8Array;
+  readonly genesis: Genesis;
+  readonly chainId: Uint8Array;
+  readonly nodeId: string;
+  /** The host name that the node must sign to prove its id; undefined when the caller supplied the id. */
+  readonly hostToProve: string | undefined;
+  readonly vault: Vault;
+  readonly clock: { now(): number };
+  readonly matching: 'device' | 'questions';
+  readonly keptKeyrings: ConnectionInit['keptKeyrings'];
+  readonly reportStore: ReportStore | undefined;
+  readonly api: NodeApi;
+  readonly state: ProvenState;
+  readonly evidence: EvidenceShelf;
+  readonly session: Session;
+  readonly blocks: BlockExchange;
+  /** Ids (hex) of records that this client erased or found erased: a search does not name them again. */
+  readonly erased = new Set<string>();
+  readonly submission: Submission;
+  readonly #keys: PersonKeys | undefined;
+
+  constructor(init: ConnectionInit) {
+    this.signatures = new GoodSignatures(init.backend);
+    this.backend = this.signatures.backend;
+    this.genesisBytes = init.genesis;
+    this.genesis = decodeGenesis(init.genesis);
+    this.chainId = chainIdOf(this.genesis);
+    this.nodeId = init.nodeId;
+    this.hostToProve = init.isNodeIdClaimed === true ? new URL(init.baseUrl).host : undefined;
+    this.vault = init.vault ?? emptyVault();
+    this.clock = init.clock ?? { now: () => Date.now() };
+    this.matching = init.matching ?? 'device';
+    this.keptKeyrings = init.keptKeyrings;
+    this.reportStore = init.reportStore;
+    this.#keys = init.keys;
+    // Wrapped, because a browser's fetch refuses to be called as a method of something else.
+    const given = init.fetch;
+    this.api = new NodeApi(init.baseUrl, given ?? ((input, options) => globalThis.fetch(input, options)));
+    this.session = new Session(this);
+    this.api.onUnauthorized = (options) => this.session.renew(options);
+    this.evidence = new EvidenceShelf();
+    const { members } = init;
+    const { api, backend, clock, evidence, genesis, signatures, vault } = this;
+    const history = new MemberHistory({ api, signatures, genesis, vault, clock, members });
+    this.state = new ProvenState({ api, backend, genesis, evidence, history }, vault.newestHeight);
+    this.blocks = new BlockExchange(this.api, init.backend);
+    this.submission = new Submission(this);
+  }
+
+  get hasKeys(): boolean {
+    return this.#keys !== undefined;
+  }
+
+  /** @throws ClientError `no-keys` */
+  get keys(): PersonKeys {
+    if (!this.#keys) throw new ClientError('no-keys');
+    return this.#keys;
+  }
+}

@@ -1,0 +1,79 @@
+import { toHex } from '#crypto';
+import {
+  CONSORTIUM,
+  epochAt,
+  holdersAmong,
+  isLive,
+  isReshareDue,
+  listCountKey,
+  listItemKey,
+  readCount,
+  readGrant,
+  readHeld,
+  readItem,
+  stateKeys,
+} from '#consensus/ledger';
+import type { Get } from '#consensus/ledger';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** Grants and deposits looked at together, so that a long list needs no memory. */
+const PAGE = 256;
+
+/** What becomes of people's grants and deposits when an institution leaves now. */
+export interface Departure {
+  /** Still on their way to the present members: too few holders would be left, and they would be lost. Wait. */
+  readonly waiting: number;
+  /** Made so that every institution is needed: they end with any departure, and who made them makes them anew. */
+  readonly needingAll: number;
+}
+
+/** Goes through all that institutions hold shares of, by proven state. @throws ClientError */
+export async function departureOf(
+  { state }: Pick<Connection, 'state'>,
+  institution: Uint8Array,
+  options: CallOptions,
+): Promise<Departure> {
+  const countKey = listCountKey('held', CONSORTIUM);
+  const start = await state.read([countKey, stateKeys.schedule()], options);
+  const epoch = epochAt(start.get, start.height + 1);
+  const staying = epoch.members.filter(({ id }) => toHex(id) !== toHex(institution));
+  const count = readCount(start.get, 'held', CONSORTIUM);
+  const timeMs = start.header?.time ?? 0;
+  const found = { waiting: 0, needingAll: 0 };
+  for (let first = 0; first < count; first += PAGE) {
+    const positions = Array.from({ length: Math.min(PAGE, count - first) }, (_, i) => first + i);
+    const { ids, get } = await heldAt(state, positions, options);
+    for (const id of ids) {
+      const held = readHeld(get, id);
+      if (held === undefined || !isLive(get, held, timeMs)) continue;
+      const isLost = holdersAmong(held, epoch.members) < held.threshold;
+      if (isLost || holdersAmong(held, staying) >= held.threshold) continue;
+      if (isReshareDue(get, held, epoch, timeMs)) found.waiting += 1;
+      else found.needingAll += 1;
+    }
+  }
+  return found;
+}
+
+/** The ids at these places, and a reader for the grants and deposits behind them and their patients. */
+async function heldAt(
+  state: Connection['state'],
+  positions: readonly number[],
+  options: CallOptions,
+): Promise<{ ids: Uint8Array[]; get: Get }> {
+  const items = await state.read(
+    positions.map((at) => listItemKey('held', CONSORTIUM, at)),
+    options,
+  );
+  const ids = positions.flatMap((at) => readItem(items.get, 'held', CONSORTIUM, at) ?? []);
+  const own = await state.read([...ids.map(stateKeys.depositor), ...ids.map(stateKeys.grant)], options);
+  const patients = ids.flatMap(
+    (id) => own.get(stateKeys.depositor(id)) ?? readGrant(own.get, id)?.patient ?? [],
+  );
+  const about = await state.read(
+    patients.flatMap((id) => [stateKeys.person(id), stateKeys.sharing(id), stateKeys.recoverySharing(id)]),
+    options,
+  );
+  return { ids, get: (key) => (own.values.has(toHex(key)) ? own.get(key) : about.get(key)) };
+}

@@ -1,0 +1,167 @@
+import { toHex } from '#crypto';
+import { readPerson, stateKeys } from '#consensus/ledger';
+import type { Person } from '#consensus/ledger';
+import { readEach } from '../ledger/counted-list.ts';
+import type { Newest, NewestOptions } from '../ledger/newest-items.ts';
+import { ClientError, proofFault } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { DIRECTORY_LINES_MAX } from '#node/api';
+import { decodeAct, decodeBusyBlock, listKeys } from '#node/api';
+import { eventStretch } from './event-pages.ts';
+import type { EventRange, EventStretch } from './event-pages.ts';
+import { eventsIn } from './ledger-events.ts';
+import type { LedgerLine } from './ledger-events.ts';
+import type { Act, ListEnd, Topic } from '#node/api';
+import { NodeLists } from './remote-lists.ts';
+import type { Lists, Stretch } from './remote-lists.ts';
+import { BlockLists } from './local-lists.ts';
+
+/** Somebody whom the ledger knows, with the act that put her into the list. */
+export interface Listed {
+  readonly person: Person;
+  readonly act: Act;
+}
+
+/**
+ * Who registered where, and what was decided about whom: the state has no list of that. Nodes make these lists of the blocks,
+ * and as many of them as certify a block sign what they made, so that one node can leave nobody out. Where they do not, the
+ * client makes them itself, of all blocks.
+ */
+export class Directory {
+  readonly #connection: Connection;
+  readonly #ofNode: Lists;
+  readonly #ofBlocks: Lists;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    this.#ofNode = new NodeLists(connection);
+    this.#ofBlocks = new BlockLists(connection);
+  }
+
+  /**
+   * People who came to some institutions, by role or by something that was begun about them, each with the newest such act.
+   * Who has moved on since is among them; whether anything still holds the state says. First administrators never
+   * registered: they stand in the genesis or in the admission of their institution.
+   */
+  async people(
+    homes: readonly Uint8Array[],
+    topics: readonly Topic[],
+    options: NewestOptions = {},
+  ): Promise<Newest<Listed>> {
+    const lists = homes.flatMap((home) => topics.map((topic) => listKeys.people(home, topic)));
+    const { entries, older } = await this.#newest(lists, decodeAct, options);
+    const acts = new Map<string, Act>();
+    for (const act of entries) {
+      const name = toHex(whoIn(act));
+      if (!acts.has(name)) acts.set(name, act);
+    }
+    const ids = [...acts.values()].map(whoIn);
+    const people = await readEach(this.#connection, ids, stateKeys.person, readPerson, options);
+    const listed = people.flatMap((person) => {
+      const act = acts.get(toHex(person.id));
+      return act === undefined ? [] : [{ person, act }];
+    });
+    return { entries: listed, older };
+  }
+
+  /** What somebody did about people, and what was decided about her. */
+  async acts(person: Uint8Array, options: NewestOptions = {}): Promise<Newest<Act>> {
+    return await this.#newest([listKeys.acts(person)], decodeAct, options);
+  }
+
+  /**
+   * The newest events of the ledger, each out of its certified block: `limit` or some more, and how many older there are.
+   * That the rules were kept a quorum says; `ChainReplay` looks for itself.
+   */
+  async events(options: NewestOptions = {}): Promise<Newest<LedgerLine>> {
+    const { entries } = await this.#newest([listKeys.blocks], decodeBusyBlock, options);
+    return await eventsIn(this.#connection, entries, options);
+  }
+
+  /** The newest events of a range of time, and where the older ones go on. */
+  async eventsIn(range: EventRange, options: CallOptions = {}): Promise<EventStretch> {
+    const limit = range.patient === undefined ? DIRECTORY_LINES_MAX : 1;
+    const busy = await this.#newest([listKeys.blocks], decodeBusyBlock, { ...options, limit });
+    return await eventStretch(this.#connection, busy, range, options);
+  }
+
+  async #newest<T extends Dated>(
+    lists: readonly Uint8Array[],
+    decodeLine: (line: Uint8Array) => T,
+    options: NewestOptions,
+  ): Promise<Newest<T>> {
+    try {
+      return await newestOf(this.#ofNode, lists, decodeLine, options);
+    } catch (error) {
+      if (!isWithoutLists(error)) throw error;
+      return await newestOf(this.#ofBlocks, lists, decodeLine, options);
+    }
+  }
+}
+
+const whoIn = ({ about, sender }: Act): Uint8Array => about[0] ?? sender;
+
+/** An older node, one that still goes through old blocks, or too few that agree. */
+const isWithoutLists = (error: unknown): boolean =>
+  error instanceof ClientError && (error.api?.code === 'not-found' || error.api?.code === 'unavailable');
+
+interface Dated {
+  readonly height: number;
+}
+
+async function newestOf<T extends Dated>(
+  source: Lists,
+  lists: readonly Uint8Array[],
+  decodeLine: (line: Uint8Array) => T,
+  { limit = Number.POSITIVE_INFINITY, ...options }: NewestOptions,
+): Promise<Newest<T>> {
+  const first = await source.read(
+    lists.map((list) => ({ list })),
+    Math.min(limit, Number.MAX_SAFE_INTEGER),
+    options,
+  );
+  const lines = await Promise.all(
+    first.map(
+      async (stretch, i) => await before(source, lists[i] ?? new Uint8Array(), stretch, limit, options),
+    ),
+  );
+  const newestFirst = lines
+    .flat()
+    .map(decodeProven(decodeLine))
+    .toSorted((a, b) => b.height - a.height);
+  const entries = newestFirst.slice(0, Math.min(limit, newestFirst.length));
+  return { entries, older: first.reduce((sum, { to }) => sum + to.count, -entries.length) };
+}
+
+const decodeProven =
+  <T>(decodeLine: (line: Uint8Array) => T) =>
+  (line: Uint8Array): T => {
+    try {
+      return decodeLine(line);
+    } catch (cause) {
+      throw proofFault('directory', cause);
+    }
+  };
+
+/** The lines of a stretch and of those before it, newest first, until there are enough. */
+async function before(
+  source: Lists,
+  list: Uint8Array,
+  stretch: Stretch,
+  limit: number,
+  options: CallOptions,
+): Promise<Uint8Array[]> {
+  const found = stretch.lines.toReversed();
+  for (let from: ListEnd = stretch.from; from.count > 0 && found.length < limit;) {
+    const [next] = await source.read(
+      [{ list, before: from }],
+      Math.min(limit - found.length, Number.MAX_SAFE_INTEGER),
+      options,
+    );
+    if (next === undefined) break;
+    found.push(...next.lines.toReversed());
+    from = next.from;
+  }
+  return found;
+}

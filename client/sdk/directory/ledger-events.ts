@@ -1,0 +1,92 @@
+import type { Header } from '#consensus';
+import { readEmergency, readGrant, readPerson, readRequest, stateKeys } from '#consensus/ledger';
+import type { Get } from '#consensus/ledger';
+import { CertifiedBlocks, decodeCertified } from '../ledger/certified-blocks.ts';
+import type { CertifiedBlock } from '../ledger/certified-blocks.ts';
+import { saidBy } from '../ledger/chain-replay.ts';
+import type { ReplayedEvent } from '../ledger/chain-replay.ts';
+import type { Newest, NewestOptions } from '../ledger/newest-items.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { BusyBlock } from '#node/api';
+
+const NAMED = ['patient', 'person', 'grant', 'request', 'emergency'];
+
+/** An event as its transaction tells it. */
+export type LedgerLine = Omit<ReplayedEvent, 'persons'>;
+
+/** The newest events of some blocks, newest first. */
+export async function eventsIn(
+  connection: Connection,
+  blocks: readonly BusyBlock[],
+  { limit = Number.POSITIVE_INFINITY, ...options }: NewestOptions,
+): Promise<Newest<LedgerLine>> {
+  const total = blocks[0]?.through ?? 0;
+  // A block before those that have enough is not asked for.
+  const wanted = blocks.filter(({ through }) => total - through < limit);
+  const chain = new CertifiedBlocks(connection);
+  const found = await mapConcurrently(wanted, async ({ height }) => await chain.block(height, options));
+  const entries = await linesIn(connection, found, Math.min(limit, total), options);
+  return { entries, older: total - entries.length };
+}
+
+/** The first `count` events of blocks that come newest first. */
+export async function linesIn(
+  { state }: Connection,
+  blocks: readonly CertifiedBlock[],
+  count: number,
+  options: CallOptions,
+): Promise<LedgerLine[]> {
+  // One by one: decoded, the records of a thousand transactions take 80 MB.
+  const told = blocks
+    .flatMap(({ header, transactions }) => transactions.map((wire) => ({ header, wire })).toReversed())
+    .slice(0, count)
+    .map(({ header, wire }) => toldBy(header, wire));
+  const { get } = await state.read(
+    told.flatMap(({ ids }) => keysOf(ids)),
+    options,
+  );
+  return told.map(({ line, ids }) => ({ ...line, patient: patientOf(ids, get) }));
+}
+
+/** What tells which patient a transaction is about. */
+interface Ids extends Readonly<
+  Record<'patient' | 'grant' | 'request' | 'emergency', Uint8Array | undefined>
+> {
+  readonly person: Uint8Array;
+}
+
+function toldBy(
+  { height, time: timeMs }: Header,
+  wire: Uint8Array,
+): { line: Omit<LedgerLine, 'patient'>; ids: Ids } {
+  const { transaction, hash } = decodeCertified(wire);
+  const { kind, sender, body } = transaction;
+  const [patient, person = sender, grant, request, emergency] = NAMED.map((name) => {
+    const id = ({ ...body } as Readonly<Record<string, unknown>>)[name];
+    return id instanceof Uint8Array ? id : undefined;
+  });
+  const line = { kind, height, timeMs, transaction: hash, sender, ...saidBy(transaction) };
+  return { line, ids: { patient, person, grant, request, emergency } };
+}
+
+function keysOf({ patient, person, grant, request, emergency }: Ids): Uint8Array[] {
+  if (patient !== undefined) return [];
+  return [
+    stateKeys.person(person),
+    ...(grant === undefined ? [] : [stateKeys.grant(grant)]),
+    ...(request === undefined ? [] : [stateKeys.request(request)]),
+    ...(emergency === undefined ? [] : [stateKeys.emergency(emergency)]),
+  ];
+}
+
+function patientOf({ patient, person, grant, request, emergency }: Ids, get: Get): Uint8Array | null {
+  if (patient !== undefined) return patient;
+  const about =
+    (grant && readGrant(get, grant)) ??
+    (request && readRequest(get, request)) ??
+    (emergency && readEmergency(get, emergency));
+  if (about !== undefined) return about.patient;
+  return readPerson(get, person)?.role === 'patient' ? person : null;
+}

@@ -1,0 +1,68 @@
+import { concatBytes, DOMAIN, equalBytes, fromBase64Url, fromHex, toHex, verifyTagged } from '#crypto';
+import { hashHeader, quorum } from '#consensus';
+import type { Header } from '#consensus';
+import { provenReader, verifyProof } from '#consensus/ledger';
+import { ClientError, proofFault } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { directorySchema } from '#node/api';
+import type { ShapeOf } from '#node/api/wire-shape.ts';
+import { decodeEnd, NO_LINES } from '#node/api';
+import type { ListEnd } from '#node/api';
+
+type SignedEnds = NonNullable<ShapeOf<typeof directorySchema>['ends']>;
+
+/** What a validator signs: that the lists made of the blocks up to this one have this root. */
+export const directoryRootBytes = (blockHash: Uint8Array, root: Uint8Array): Uint8Array =>
+  concatBytes(blockHash, root);
+
+/** Ends of lists, as a quorum of the validators has them: as many as certify a block. */
+export class DirectoryEnds {
+  readonly #connection: Connection;
+  /** Block and root that were found good last. */
+  #good: Uint8Array | undefined;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** @throws ClientError `proof-invalid`, `stale-head` */
+  async verify(
+    signed: SignedEnds,
+    lists: readonly Uint8Array[],
+    askedAtHeight: number,
+    options: CallOptions,
+  ): Promise<ListEnd[]> {
+    const [bytes, certificate] = [signed.header, signed.certificate].map(fromBase64Url) as [
+      Uint8Array,
+      Uint8Array,
+    ];
+    const header = await this.#connection.state.acceptHead(bytes, certificate, options, askedAtHeight);
+    const root = fromHex(signed.root);
+    this.#checkSigners(header, root, signed.signatures);
+    try {
+      const get = provenReader(verifyProof(root, fromBase64Url(signed.proof), [...lists]));
+      return lists.map((list) => {
+        const end = get(list);
+        return end === undefined ? NO_LINES : decodeEnd(end);
+      });
+    } catch (cause) {
+      throw proofFault('directory', cause);
+    }
+  }
+
+  #checkSigners(header: Header, root: Uint8Array, signatures: SignedEnds['signatures']): void {
+    const { backend, state } = this.#connection;
+    const said = directoryRootBytes(hashHeader(header), root);
+    if (this.#good !== undefined && equalBytes(this.#good, said)) return;
+    const validators = state.validatorsAt(header.height);
+    const given = new Map(signatures.map(({ node, signature }) => [node, fromBase64Url(signature)]));
+    const signers = validators.filter(({ id, publicKey }) => {
+      const signature = given.get(toHex(id));
+      return signature !== undefined && verifyTagged(backend, DOMAIN.listRoot, said, signature, publicKey);
+    });
+    if (signers.length < quorum(validators.length))
+      throw new ClientError('proof-invalid', { what: 'directory', height: header.height });
+    this.#good = said;
+  }
+}

@@ -1,0 +1,116 @@
+import { equalBytes, toHex } from '#crypto';
+import { CONSORTIUM, emergencyPhase, readEmergency, readPerson, stateKeys } from '#consensus/ledger';
+import type { Emergency, EmergencyPhase, Person } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { readEach, readList } from '../ledger/counted-list.ts';
+import { readNewest } from '../ledger/newest-items.ts';
+import type { Newest, NewestOptions, OwnedList } from '../ledger/newest-items.ts';
+
+/** What the reader is told of an emergency, and what she is to do about it. */
+export interface EmergencyNotice {
+  readonly emergency: Emergency & { readonly phase: EmergencyPhase };
+  /**
+   * `know`: it concerns her. `countersign`: it waits for somebody of her institution. `review`: it is over, and she may
+   * say whether it was justified.
+   */
+  readonly duty: 'know' | 'countersign' | 'review';
+}
+
+export interface NoticesOptions extends NewestOptions {
+  /** Those of all institutions, for an auditor. */
+  readonly isEverywhere?: boolean;
+}
+
+/**
+ * Emergencies that concern the reader, newest first: of the patient herself, of the patients that a doctor is in
+ * charge of and his own, and at an institution those of its doctors, of its patients, and those of a doctor and patient
+ * of one institution, which others review. Everything is proven, and so is that nothing is left out; `limit` counts for each
+ * of these lists.
+ */
+export async function emergencyNotices(
+  connection: Connection,
+  options: NoticesOptions,
+): Promise<Newest<EmergencyNotice>> {
+  const { keys, state, genesis } = connection;
+  const proven = await state.read([stateKeys.person(keys.id)], options);
+  const reader = readPerson(proven.get, keys.id);
+  if (!reader) throw new ClientError('not-found', { what: 'person', id: toHex(keys.id) });
+  const lists = await listsFor(connection, reader, options);
+  const { entries: ids, older } = await readNewest(connection, lists, options);
+  const all = await readEach(connection, ids, stateKeys.emergency, readEmergency, options);
+  const wards = new Set(
+    lists.flatMap(({ list, owner }) => (list === 'emergencies-of' ? [toHex(owner)] : [])),
+  );
+  const isHis = ({ doctor, patient }: Emergency): boolean =>
+    reader.role !== 'doctor' || equalBytes(doctor, reader.id) || wards.has(toHex(patient));
+  const found = all.filter(isHis);
+  const timeMs = proven.header?.time ?? genesis.timeMs;
+  const people = await state.read(
+    found.map(({ doctor }) => stateKeys.person(doctor)),
+    options,
+  );
+  const notices = found.map((one) => {
+    const emergency = { ...one, phase: emergencyPhase(one, timeMs) };
+    return { emergency, duty: dutyOf(reader, emergency, readPerson(people.get, one.doctor)) };
+  });
+  return { entries: notices.toSorted((a, b) => b.emergency.height - a.emergency.height), older };
+}
+
+async function listsFor(
+  connection: Connection,
+  { id, home, role }: Person,
+  options: NoticesOptions,
+): Promise<OwnedList[]> {
+  if (options.isEverywhere === true) {
+    const institutions = await readList(connection, 'institutions', CONSORTIUM, options);
+    return institutions.map((owner) => ({ list: 'emergencies-at', owner }));
+  }
+  switch (role) {
+    case 'patient':
+      return [{ list: 'emergencies-of', owner: id }];
+    case 'administrator':
+    case 'auditor':
+      return [
+        { list: 'emergencies-at', owner: home },
+        { list: 'emergencies-about', owner: home },
+        { list: 'emergencies-about', owner: CONSORTIUM },
+      ];
+    case 'doctor': {
+      const patients = await readList(connection, 'patients-of', id, options);
+      const wards = patients.map((owner): OwnedList => ({ list: 'emergencies-of', owner }));
+      return [{ list: 'emergencies-at', owner: home }, ...wards];
+    }
+    default:
+      return [];
+  }
+}
+
+function dutyOf(
+  reader: Person,
+  emergency: EmergencyNotice['emergency'],
+  doctor: Person | undefined,
+): EmergencyNotice['duty'] {
+  if (doctor === undefined) return 'know';
+  const isOfOurs = equalBytes(doctor.home, reader.home);
+  if (emergency.phase === 'waiting' && reader.role === 'administrator' && isOfOurs) return 'countersign';
+  const isReviewed = emergency.reviews.some(({ home }) => home !== null);
+  return reader.role !== 'patient' && !isReviewed && mayReview(reader, emergency, doctor) ? 'review' : 'know';
+}
+
+/**
+ * Whether the ledger takes a review of this reader: the patient's own, or one of another institution than the doctor's
+ * that has not reviewed it. (Of a guardian it takes one too.)
+ */
+export function mayReview(
+  reader: Person,
+  { phase, patient, reviews }: Pick<EmergencyNotice['emergency'], 'phase' | 'patient' | 'reviews'>,
+  doctor: Person,
+): boolean {
+  if (phase !== 'over') return false;
+  if (reader.role === 'patient')
+    return equalBytes(patient, reader.id) && !reviews.some(({ by }) => equalBytes(by, reader.id));
+  const isStaff = reader.role === 'administrator' || reader.role === 'auditor';
+  const isDone = reviews.some(({ home }) => home !== null && equalBytes(home, reader.home));
+  return isStaff && !equalBytes(doctor.home, reader.home) && !isDone;
+}

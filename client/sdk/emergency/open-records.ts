@@ -1,0 +1,206 @@
+import { canOpen, combineReleases, slotFor, toHex } from '#crypto';
+import type { DelegateCompartment, OpeningKey, RecordHeader } from '#crypto';
+import { ACCESS_ITEMS_MAX, readSharing, stateKeys } from '#consensus/ledger';
+import type { Emergency, EmergencySharing } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import { mapConcurrently } from '../transport/concurrency.ts';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { encodeEmergencyReceipt, gatherEmergencyProof } from '../evidence/emergency-receipt.ts';
+import type { EmergencyProof } from '../evidence/emergency-receipt.ts';
+import { openContent, unlessErased, verifiedHeaders } from '../records/open-record.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { Holder } from '../threshold/verify-conversion.ts';
+import { gatherReleases } from '../threshold/collect-releases.ts';
+import type { FalseRelease, ReleaseInit, Releases } from '../threshold/collect-releases.ts';
+import { askPresentHolders, readHolders } from '../threshold/collect-shares.ts';
+import { search } from '../search/search.ts';
+import type { Hit } from '../search/search.ts';
+import { readSummaryStatus } from './summary-status.ts';
+import type { SummaryStatus } from './summary-status.ts';
+
+/** Every patient has one emergency compartment; its generation is a label that no release tells. */
+export const EMERGENCY_COMPARTMENT = { category: 'emergency', period: 'all' } as const;
+
+export interface EmergencyOpening {
+  /** Of each record the newest version that the deposit opens. */
+  readonly records: readonly OpenedRecord[];
+  /** True when the summary is `current` and no keyword narrowed the search. Otherwise an allergy may be missing. */
+  readonly complete: boolean;
+  readonly summary: SummaryStatus;
+  /** Receipt files, see `verifyEmergencyReceipt`: of the index first, then of every 64 records. */
+  readonly receipts: readonly Uint8Array[];
+  readonly liars: readonly FalseRelease[];
+  /** Institutions that did not release, and the code that they gave. */
+  readonly refusals: readonly { readonly node: string; readonly code: string }[];
+}
+
+interface Opened {
+  readonly records: readonly OpenedRecord[];
+  readonly receipt: Uint8Array;
+  readonly releases: Releases;
+}
+
+/** See `Emergencies.open`. */
+export async function openEmergency(
+  connection: Connection,
+  emergency: Emergency,
+  keywords: string | readonly string[],
+  options: CallOptions,
+): Promise<EmergencyOpening> {
+  const scene: Scene = { emergency, ground: await groundOf(connection, emergency, options) };
+  // The status is read before the search, which then finds at least what was confirmed.
+  const [index, summary] = await Promise.all([
+    release(connection, scene, [], options),
+    readSummaryStatus(connection, emergency.patient, options).catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+      return 'unknown' as const;
+    }),
+  ]);
+  const { compartment } = combineReleases(connection.backend, index.releases.honest.map(releaseOf), {
+    ...EMERGENCY_COMPARTMENT,
+    generation: 0,
+  });
+  const { patient } = emergency;
+  // By questions: nobody may wait here for the log of a life, and what is found is opened at once in any case.
+  const init = { patient, compartments: [compartment], keywords, matching: 'questions' } as const;
+  const found = await search(connection, init, options);
+  const ids = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
+  const hits = found.hits.filter(({ amendedBy }) => amendedBy === null || !ids.has(toHex(amendedBy)));
+  const batches: Opened[] = [{ ...index, records: [] }];
+  for (let i = 0; i < hits.length; i += ACCESS_ITEMS_MAX) {
+    const batch = hits.slice(i, i + ACCESS_ITEMS_MAX);
+    batches.push(await openBatch(connection, scene, { compartment, hits: batch }, options));
+    options.onProgress?.({
+      what: 'opened',
+      done: Math.min(i + batch.length, hits.length),
+      total: hits.length,
+    });
+  }
+  return {
+    records: batches.flatMap(({ records }) => records),
+    complete: summary === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
+    summary,
+    receipts: batches.map(({ receipt }) => receipt),
+    liars: distinct(batches.flatMap(({ releases }) => releases.lies)),
+    refusals: batches.at(-1)?.releases.refusals ?? [],
+  };
+}
+
+/** Who holds the deposit, and what proves the emergency to others, out of states between which the holders did not change. */
+async function groundOf(connection: Connection, emergency: Emergency, options: CallOptions): Promise<Ground> {
+  for (;;) {
+    const { ground, sharesHeight } = await readGround(connection, emergency, options);
+    if (ground.sharing.sharesHeight === sharesHeight) return ground;
+  }
+}
+
+async function readGround(
+  connection: Connection,
+  emergency: Emergency,
+  options: CallOptions,
+): Promise<{ ground: Ground; sharesHeight: number }> {
+  const proven = await connection.state.read([stateKeys.sharing(emergency.patient)], options);
+  const sharing = readSharing(proven.get, emergency.patient);
+  if (emergency.countersignedHeight === null || sharing === undefined)
+    throw new ClientError('no-access', { what: 'not countersigned' });
+  const { holders, joined } = await readHolders(connection, sharing, options);
+  const { proof, sharesHeight } = await gatherEmergencyProof(connection, emergency, joined, options);
+  return { ground: { sharing, holders, proof }, sharesHeight };
+}
+
+interface Scene {
+  readonly emergency: Emergency;
+  /** Another one when the holders have shared the deposit again. */
+  ground: Ground;
+}
+
+interface Ground {
+  readonly sharing: EmergencySharing;
+  readonly holders: readonly Holder[];
+  readonly proof: EmergencyProof;
+}
+
+async function openBatch(
+  connection: Connection,
+  scene: Scene,
+  { compartment, hits }: { readonly compartment: DelegateCompartment; readonly hits: readonly Hit[] },
+  options: CallOptions,
+): Promise<Opened> {
+  const { backend } = connection;
+  const anchored = await verifiedHeaders(connection, hits, options);
+  if (anchored.length === 0) throw new ClientError('not-found', { what: 'erased record' });
+  const wanted = anchored.map(({ header }) => ({ header, slot: slotFor(header, compartment) }));
+  if (wanted.some(({ slot }) => slot < 0))
+    throw new ClientError('no-access', { what: 'the record has no slot of this compartment' });
+  const { releases, receipt } = await release(connection, scene, wanted, options);
+  const parts = releases.honest.map(releaseOf);
+  const { elements } = combineReleases(backend, parts, compartment.name);
+  const records = await mapConcurrently(anchored, async ({ hit, header }, i) => {
+    const Y = elements[i];
+    const key: OpeningKey | undefined = Y && { kind: 'converted', compartment, Y };
+    if (!key || !canOpen(backend, header, key))
+      throw new ClientError('record-invalid', { what: 'does not open' });
+    const content = await unlessErased(connection, hit, options, () =>
+      openContent(connection, header, key, options),
+    );
+    return content && { ...content, hit };
+  });
+  return { records: records.filter((one) => one !== undefined), receipt, releases };
+}
+
+interface Wanted {
+  readonly header: RecordHeader;
+  readonly slot: number;
+}
+
+/** One round of releases and its receipt; from the holders of now, if the deposit was shared again since it was read. */
+async function release(
+  connection: Connection,
+  scene: Scene,
+  wanted: readonly Wanted[],
+  options: CallOptions,
+): Promise<{ releases: Releases; receipt: Uint8Array }> {
+  const { emergency } = scene;
+  return await askPresentHolders(
+    scene.ground,
+    async () => (scene.ground = await groundOf(connection, emergency, options)),
+    async (ground) => await releaseOnce(connection, { emergency, ground }, wanted, options),
+  );
+}
+
+/** The receipt is made before anything is opened. */
+async function releaseOnce(
+  connection: Connection,
+  { emergency, ground: { sharing, holders, proof } }: Scene,
+  wanted: readonly Wanted[],
+  options: CallOptions,
+): Promise<{ releases: Releases; receipt: Uint8Array }> {
+  const capsules = wanted.map(({ header, slot }) => ({
+    E: header.slots[slot]?.E ?? new Uint8Array(),
+    recordId: header.recordId,
+    slot,
+  }));
+  const init: ReleaseInit = {
+    request: {
+      ground: 'emergency',
+      id: emergency.id,
+      items: capsules.map(({ recordId, slot }) => ({ record: recordId, slot })),
+    },
+    sharing,
+    holders,
+    height: emergency.countersignedHeight ?? 0,
+    accessId: emergency.id,
+    capsules,
+  };
+  const releases = await gatherReleases(connection, init, options);
+  const answers = releases.honest.map(({ answer }) => answer);
+  const receipt = encodeEmergencyReceipt(connection.backend, connection.genesis, proof, answers);
+  return { releases, receipt };
+}
+
+const releaseOf = ({ release: one }: Releases['honest'][number]): typeof one => one;
+
+const distinct = (liars: readonly FalseRelease[]): FalseRelease[] => [
+  ...new Map(liars.map((liar) => [toHex(liar.node), liar])).values(),
+];

@@ -1,0 +1,121 @@
+/** The emergency summary: an International Patient Summary of the key information, in the category `emergency`. */
+import { normaliseKeyword, toHex } from '#crypto';
+import { encodeSummary, HOLDING_KEYWORDS, isObject, objectsOf, textOf } from '#client/clinical';
+import type { JsonObject, Resource, SummaryEntry } from '#client/clinical';
+import { isOwner } from '../people/owner-resource.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { QueuedRecord, UploadRecord } from '../records/seal-and-upload.ts';
+import { EMERGENCY_COMPARTMENT } from './open-records.ts';
+
+/** A search takes a word with a colon as one. */
+export const SUMMARY_KEYWORD = 'summary:emergency';
+/** Every record of these categories is read for the summary, whichever keywords its writer gave it. */
+export const KEY_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
+
+const KEY_WORDS: ReadonlySet<string> = new Set(HOLDING_KEYWORDS.map(normaliseKeyword));
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+/** Whether writing this record can change the summary. A new version may replace anything. */
+export function mayChangeSummary({ category, keywords, amends }: QueuedRecord): boolean {
+  if (amends !== undefined || category === EMERGENCY_COMPARTMENT.category) return true;
+  return KEY_CATEGORIES.includes(category) || keywords.some((one) => KEY_WORDS.has(normaliseKeyword(one)));
+}
+
+/** Whether a summary has no way to show a record that belongs in it, because the record is not FHIR. */
+export const isLeftOut = (record: OpenedRecord): boolean =>
+  KEY_CATEGORIES.includes(record.hit.compartment.category) && entryOf(record) === undefined;
+
+/** The newest of these summaries: two people may each have written a first one. */
+export function newestSummary(summaries: readonly OpenedRecord[]): OpenedRecord | undefined {
+  const timeOf = ({ resource }: OpenedRecord): number =>
+    Date.parse(textOf(jsonOf(resource)?.['timestamp']) ?? '') || 0;
+  return summaries.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
+}
+
+interface SummaryInit {
+  readonly patient: Uint8Array;
+  /** The newest versions of the records with key information. */
+  readonly sources: readonly OpenedRecord[];
+  /** False when there may be others that this client cannot find. */
+  readonly isComplete: boolean;
+  readonly before: OpenedRecord | undefined;
+  readonly timeMs: number;
+}
+
+/**
+ * The summary that replaces `before`. Undefined when nothing changed, and when it would drop an entry that may come from a
+ * record which this client cannot find.
+ * @throws RecordsError `profile-violated`
+ */
+export function nextSummary(init: SummaryInit): UploadRecord | undefined {
+  const { sources, before } = init;
+  if (before === undefined && sources.length === 0) return undefined;
+  const resource = compose(init);
+  const [was, is] = [before === undefined ? [] : contentsOf(before.resource), contentsOf(resource)];
+  const kept = new Set(is);
+  const isAllKept = was.every((one) => kept.has(one));
+  if (isAllKept ? kept.size === new Set(was).size : !init.isComplete) return undefined;
+  return {
+    resource,
+    category: EMERGENCY_COMPARTMENT.category,
+    month: EMERGENCY_COMPARTMENT.period,
+    keywords: ['type:bundle', SUMMARY_KEYWORD],
+    ...(before && { amends: { recordId: before.hit.recordId, header: before.hit.header } }),
+  };
+}
+
+function compose({ patient, sources, before, timeMs }: SummaryInit): Uint8Array {
+  const entries = sources.flatMap((record) => entryOf(record) ?? []);
+  const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient';
+  const owner = entries.find(({ resource }) => isOwner(resource, patient)) ?? {
+    fullUrl: urlOf(patient),
+    resource: (before && resourcesIn(before.resource).find(isPatient)) ?? { resourceType: 'Patient' },
+  };
+  return encodeSummary({
+    documentId: `urn:uuid:${crypto.randomUUID()}`,
+    compositionId: `urn:uuid:${crypto.randomUUID()}`,
+    patient: owner,
+    author: owner.fullUrl,
+    timeMs,
+    entries: entries.filter((entry) => entry !== owner),
+  });
+}
+
+/** What a summary says, without its date and ids. */
+const contentsOf = (summary: Uint8Array): string[] =>
+  resourcesIn(summary)
+    .filter(({ resourceType }) => resourceType !== 'Composition')
+    .map((resource) => JSON.stringify(resource));
+
+const resourcesIn = (summary: Uint8Array): Resource[] =>
+  objectsOf(jsonOf(summary)?.['entry']).flatMap(({ resource }) => objectsOf(resource) as Resource[]);
+
+function entryOf(record: OpenedRecord): SummaryEntry | undefined {
+  const resource = jsonOf(record.resource);
+  if (textOf(resource?.['resourceType']) === undefined) return undefined;
+  const id = textOf(resource?.['id']);
+  const fullUrl = id !== undefined && UUID.test(id) ? `urn:uuid:${id}` : urlOf(record.hit.recordId);
+  return { fullUrl, resource: resource as Resource };
+}
+
+function jsonOf(bytes: Uint8Array): JsonObject | undefined {
+  try {
+    const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+    return isObject(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** An id is 32 random bytes: half of them make a UUID of version 8 (RFC 9562), which is for such uses. */
+function urlOf(id: Uint8Array): string {
+  const hex = toHex(id).slice(0, 32);
+  const parts = [
+    hex.slice(0, 8),
+    hex.slice(8, 12),
+    `8${hex.slice(13, 16)}`,
+    `8${hex.slice(17, 20)}`,
+    hex.slice(20),
+  ];
+  return `urn:uuid:${parts.join('-')}`;
+}

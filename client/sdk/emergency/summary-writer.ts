@@ -1,0 +1,89 @@
+import { toHex } from '#crypto';
+import { CATEGORIES, HOLDING_CATEGORIES, HOLDING_KEYWORDS } from '#client/clinical';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { EmergencyParts } from './deposit.ts';
+import { EMERGENCY_COMPARTMENT } from './open-records.ts';
+import {
+  isLeftOut,
+  KEY_CATEGORIES,
+  newestSummary,
+  nextSummary,
+  SUMMARY_KEYWORD,
+} from './summary-document.ts';
+
+/** A hospital stay leaves thousands of these, and a summary shows none. */
+const SINGLE_DOSES = ['type:medicationadministration', 'type:medicationdispense'];
+
+type Wanted = Pick<SearchInit, 'anyOf'> & { categories: readonly string[]; keywords?: string };
+
+/** Reads a patient's key information and writes her emergency summary anew when that has changed. */
+export class SummaryWriter {
+  readonly #parts: EmergencyParts;
+  /** The records behind the last summary, by id, so that the next change opens only what is new. */
+  #opened = new Map<string, OpenedRecord>();
+
+  constructor(parts: EmergencyParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether one of the patient's devices has keys to write allergies, medication or conditions. */
+  hasClinicalDevice(patient: Uint8Array): boolean {
+    const { devices } = this.#parts.keyrings.remembered(patient);
+    return devices.some(({ categories }) => categories.some((one) => KEY_CATEGORIES.includes(one)));
+  }
+
+  /**
+   * @returns how many records it wrote, and whether the summary is now sure to leave nothing out
+   * @throws ClientError, RecordsError
+   */
+  async write(patient: Uint8Array, options: CallOptions): Promise<{ written: number; isComplete: boolean }> {
+    const { connection, uploader } = this.#parts;
+    const find = (wanted: Wanted) => this.#find(patient, wanted, options);
+    const summaries = await find({ categories: [EMERGENCY_COMPARTMENT.category], keywords: SUMMARY_KEYWORD });
+    const byKeyword = await find({ categories: HOLDING_CATEGORIES, anyOf: HOLDING_KEYWORDS });
+    const byCategory = await find({ categories: KEY_CATEGORIES });
+    const doses = new Set((await find({ categories: ['medication'], anyOf: SINGLE_DOSES })).hits.map(idOf));
+    const hits = [...byKeyword.hits, ...byCategory.hits.filter((hit) => !doses.has(idOf(hit)))];
+    const opened = await this.#open([...summaries.hits, ...hits], options);
+    const isSummary = ({ hit }: OpenedRecord): boolean =>
+      hit.compartment.category === EMERGENCY_COMPARTMENT.category;
+    const sources = opened.filter((record) => !isSummary(record));
+    const isComplete = summaries.complete && byKeyword.complete && byCategory.complete;
+    const before = newestSummary(opened.filter(isSummary));
+    const next = nextSummary({ patient, sources, isComplete, before, timeMs: connection.clock.now() });
+    const written = next === undefined ? [] : await uploader.upload({ patient, records: [next] }, options);
+    return { written: written.length, isComplete: isComplete && !sources.some(isLeftOut) };
+  }
+
+  async #find(
+    patient: Uint8Array,
+    wanted: Wanted,
+    options: CallOptions,
+  ): Promise<Pick<SearchResult, 'hits' | 'complete'>> {
+    const isByPeople = !this.hasClinicalDevice(patient);
+    // A search of all categories is the quickest: it stops trying months as soon as every record is accounted for.
+    const categories = isByPeople ? CATEGORIES : wanted.categories;
+    const init = { patient, keywords: '*', ...wanted, isByPeople, categories };
+    const { hits, complete } = await this.#parts.records.search(init, options);
+    return {
+      hits: hits.filter(({ compartment }) => wanted.categories.includes(compartment.category)),
+      complete,
+    };
+  }
+
+  /** Opens the newest versions among the hits, each once. */
+  async #open(hits: readonly Hit[], options: CallOptions): Promise<OpenedRecord[]> {
+    const newest = new Map(hits.filter(({ amendedBy }) => amendedBy === null).map((hit) => [idOf(hit), hit]));
+    const known = new Map([...this.#opened].filter(([id]) => newest.has(id)));
+    const fresh = [...newest.values()].filter((hit) => !known.has(idOf(hit)));
+    if (fresh.length > 0)
+      for (const record of await this.#parts.records.openAll(fresh, options))
+        known.set(idOf(record.hit), record);
+    this.#opened = known;
+    return [...newest.keys()].flatMap((id) => known.get(id) ?? []);
+  }
+}
+
+const idOf = ({ recordId }: Hit): string => toHex(recordId);

@@ -1,0 +1,53 @@
+import type { PhrClient } from '../client.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/**
+ * What a patient's account has set up. New keys change none of it, and whoever held the old keys could have made any of
+ * it. Everything but the e-mail address is proven. The lists hold ids of people and devices.
+ */
+export interface AccessReview {
+  /** Assigned and covering doctors. */
+  readonly doctors: readonly Uint8Array[];
+  /** Proposed guardians too. */
+  readonly guardians: readonly Uint8Array[];
+  /** The recipient of each running share. */
+  readonly shares: readonly Uint8Array[];
+  readonly devices: readonly Uint8Array[];
+  readonly hasEmergencyAccess: boolean;
+  /** The institution that the account has asked to move to. */
+  readonly movingTo: Uint8Array | null;
+  readonly mailAddress: string | null;
+}
+
+/** For a patient to check after she has replaced her keys. */
+export async function reviewAccess(client: PhrClient, options: CallOptions = {}): Promise<AccessReview> {
+  const { id } = client.keys;
+  const { time } = await client.head(options);
+  const assignments = await client.care.assignments(id, options);
+  const [covers, guardianships, grants, devices, deposit, move, mail] = await Promise.all([
+    client.guardians.covers(id, options),
+    client.guardians.of(id, options),
+    client.sharing.grantsOf(id, options),
+    client.care.devices(id, options),
+    client.emergencies.deposit(id, options),
+    client.people.moveOf(id, options),
+    client.mail.find(options),
+  ]);
+  const doctors = [
+    ...assignments.filter(({ status }) => status === 'active'),
+    ...covers.filter(({ untilMs }) => time < untilMs),
+  ];
+  return {
+    doctors: doctors.map(({ doctor }) => doctor),
+    guardians: guardianships
+      .filter(({ status, untilMs }) => status !== 'ended' && time < untilMs)
+      .map(({ guardian }) => guardian),
+    shares: grants
+      .filter(({ revokedHeight, expiresAtMs }) => revokedHeight === null && time < expiresAtMs)
+      .map(({ delegate }) => delegate),
+    devices: devices.filter(({ status }) => status === 'active').map((device) => device.id),
+    hasEmergencyAccess: deposit?.endedHeight === null,
+    movingTo: move?.home ?? null,
+    mailAddress: mail.address ?? null,
+  };
+}

@@ -1,0 +1,65 @@
+/**
+ * The roots that a person has replaced, wrapped under the present one and kept by her node like a credential. With them
+ * the new keys open every box that was sealed to the old ones; the old ones open nothing of the new.
+ */
+import {
+  CryptoError,
+  derivePersonKeys,
+  equalBytes,
+  fromBase64Url,
+  openAccountBox,
+  personIdOf,
+  ROOT_BYTES,
+  secretsOfFormerRoots,
+  toHex,
+  wipe,
+} from '#crypto';
+import type { PersonKeys } from '#crypto';
+import { unlockedSchema } from '#node/api';
+import type { CallOptions } from '../transport/call-options.ts';
+import { NodeApi } from '../transport/http-client.ts';
+import type { AccountNode } from '../account/account.ts';
+import { keysUnderId } from './former-keys.ts';
+
+/** As many roots as one account box holds. */
+const FORMER_ROOTS_MAX = 16;
+
+/**
+ * `keys` as the successor of `former`, which is ordered newest first. The oldest keys are always kept, because the
+ * person's registration is sealed to them.
+ */
+export function succeeding(keys: PersonKeys, former: readonly PersonKeys[]): PersonKeys {
+  const kept = former.filter((_, i) => i < FORMER_ROOTS_MAX - 1 || i === former.length - 1);
+  return { ...keys, seal: { ...keys.seal, former: kept.map(({ seal }) => seal) }, former: kept };
+}
+
+/**
+ * Adds the keys that these replaced, if the node has them. An account that still has its first keys costs no request.
+ * `connect` does this by itself; call it before `createClient`.
+ */
+export async function withFormerKeys(
+  node: Pick<AccountNode, 'baseUrl' | 'backend' | 'fetch'>,
+  keys: PersonKeys,
+  options: CallOptions = {},
+): Promise<PersonKeys> {
+  if (keys.former !== undefined || equalBytes(keys.id, personIdOf(keys.publicKeys))) return keys;
+  const api = new NodeApi(node.baseUrl, node.fetch ?? ((input, init) => globalThis.fetch(input, init)));
+  const secrets = secretsOfFormerRoots(keys.root);
+  const request = { method: 'POST', path: '/unlock', json: { lookup: toHex(secrets.lookup) } } as const;
+  const { box } = await api.json(request, unlockedSchema, options, 'no-session');
+  try {
+    const roots = openAccountBox(secrets, fromBase64Url(box));
+    const former = Array.from({ length: roots.length / ROOT_BYTES }, (_, i) => {
+      const root = roots.subarray(i * ROOT_BYTES, (i + 1) * ROOT_BYTES);
+      return keysUnderId(derivePersonKeys(node.backend, root), keys.id);
+    });
+    wipe(roots);
+    return succeeding(keys, former);
+  } catch (error) {
+    // The keys came from a recovery by administrators, or were replaced at another node.
+    if (error instanceof CryptoError) return keys;
+    throw error;
+  } finally {
+    wipe(secrets.key);
+  }
+}

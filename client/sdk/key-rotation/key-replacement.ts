@@ -1,0 +1,206 @@
+/**
+ * Replacing a person's keys. The new credentials are stored before the ledger changes, and the old ones are removed
+ * afterwards, so at every moment a credential that the person knows opens the account. Every step can be repeated.
+ */
+import {
+  CryptoError,
+  derivePersonKeys,
+  equalBytes,
+  recoveryCodeOf,
+  ROOT_BYTES,
+  rootFromRecoveryCode,
+} from '#crypto';
+import type { Backend, PersonKeys } from '#crypto';
+import {
+  KEY_CHANGES_MAX,
+  readerKeys,
+  readFormerKeys,
+  readKeyringEntries,
+  readPerson,
+  stateKeys,
+  wasGivenKeys,
+} from '#consensus/ledger';
+import type { PhrClient } from '../client.ts';
+import { ClientError } from '#node/api';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Unlock, WrapLine } from '../account/account.ts';
+import { keysUnderId } from './former-keys.ts';
+import { succeeding } from './former-roots.ts';
+import { resealAfterKeyChange } from './resealing.ts';
+import type { Resealing } from './resealing.ts';
+
+/** A node keeps 16 credentials for a person, and a replacement adds three before it removes any. */
+const OLD_CREDENTIALS_MAX = 13;
+
+export interface ReplaceKeysInit {
+  /** From `newRecoveryCode`. The person must have stored it before the call: it resumes an interrupted replacement. */
+  readonly recoveryCode: string;
+  /** A new account name and passphrase. Without them, only the recovery code opens the account afterwards. */
+  readonly credential?: { readonly name: string; readonly passphrase: string } | undefined;
+}
+
+export interface ReplacedKeys extends Resealing {
+  /** A signed-in client of the new keys. The client of the old keys no longer works. */
+  readonly client: PhrClient;
+}
+
+/**
+ * Why keys cannot be replaced now. `record-sealed`: after a recovery by administrators the patient must get her record
+ * back first, because another change of keys would make her deposit and her earlier recovery code useless.
+ */
+export type ReplacementObstacle = 'not-active' | 'record-sealed' | 'too-many-changes';
+
+/** Access to one account at one node, under any of its keys. */
+export interface AccountAccess {
+  clientOf(keys: PersonKeys): PhrClient;
+  withFormerKeys(keys: PersonKeys, options: CallOptions): Promise<PersonKeys>;
+  unlock(unlock: Unlock, options: CallOptions): Promise<PersonKeys>;
+}
+
+/** Draws a new root and returns it as a recovery code, for `rotation.replaceKeys`. */
+export const newRecoveryCode = (backend: Backend): string => recoveryCodeOf(backend.random(ROOT_BYTES));
+
+/** See `Rotation.obstacle`. */
+export async function obstacleOf(
+  client: PhrClient,
+  options: CallOptions,
+): Promise<ReplacementObstacle | undefined> {
+  const { id } = client.keys;
+  const { get } = await client.read([stateKeys.person(id), ...readerKeys(id, id)], options);
+  if (readPerson(get, id)?.status !== 'active') return 'not-active';
+  if (readFormerKeys(get, id).length >= KEY_CHANGES_MAX) return 'too-many-changes';
+  const isSealed = readKeyringEntries(get, id, id).length > 0 && !wasGivenKeys(get, id, id, 0);
+  return isSealed && client.keys.former === undefined ? 'record-sealed' : undefined;
+}
+
+/** See `Rotation.replaceKeys`. */
+export async function replaceKeys(
+  access: AccountAccess,
+  keys: PersonKeys,
+  { recoveryCode, credential }: ReplaceKeysInit,
+  options: CallOptions,
+): Promise<ReplacedKeys> {
+  const next = await nextKeys(access, keys, recoveryCode, options);
+  const [previous] = next.former ?? [];
+  if (previous === undefined || next.former?.some(({ root }) => equalBytes(root, next.root)))
+    throw new ClientError('input-invalid', { what: 'recovery-code-used' });
+  const old = access.clientOf(previous);
+  let staged: string | undefined;
+  if (await holdsAccount(old, options)) {
+    const obstacle = await obstacleOf(old, options);
+    if (obstacle !== undefined) throw new ClientError('input-invalid', { what: obstacle });
+    if (credential !== undefined) await requireNewPassphrase(access, old, next, credential, options);
+    // The old keys still sign for the account; what they store is the new root.
+    const staging = access.clientOf({ ...previous, root: next.root, former: next.former ?? [] });
+    await staging.signIn(options);
+    await makeRoom(staging, options);
+    await keepRoots(staging, options);
+    if (credential !== undefined) staged = (await staging.account.addPassphrase(credential, options)).lookup;
+    await old.rotation.rotate(next, options);
+  }
+  const client = access.clientOf(next);
+  await requireHolder(client, options);
+  const kept = await removeOldCredentials(client, options);
+  // Again, because whoever else held the old keys could remove credentials until the ledger changed.
+  await keepRoots(client, options);
+  if (credential !== undefined && !kept.some(({ lookup }) => lookup === staged)) {
+    await requireNewPassphrase(access, client, next, credential, options);
+    await client.account.addPassphrase(credential, options);
+  }
+  return { ...(await resealAfterKeyChange(client, options)), client };
+}
+
+/** See `Rotation.resume`. */
+export async function resumeReplacement(
+  access: AccountAccess,
+  keys: PersonKeys,
+  options: CallOptions,
+): Promise<Resealing | undefined> {
+  const client = access.clientOf(await access.withFormerKeys(keys, options));
+  const [previous] = client.keys.former ?? [];
+  if (previous === undefined) return undefined;
+  if (!(await holdsAccount(client, options))) {
+    const old = access.clientOf(previous);
+    await old.signIn(options);
+    await old.rotation.rotate(client.keys, options);
+  }
+  await removeOldCredentials(client, options);
+  return await resealAfterKeyChange(client, options);
+}
+
+/** The keys of the new code, with those that they replace. */
+async function nextKeys(
+  access: AccountAccess,
+  keys: PersonKeys,
+  recoveryCode: string,
+  options: CallOptions,
+): Promise<PersonKeys> {
+  const client = access.clientOf(keys);
+  const drawn = keysUnderId(derivePersonKeys(client.backend, rootFromRecoveryCode(recoveryCode)), keys.id);
+  // An interrupted replacement has stored the former roots, and may have removed the wrap of the old keys' own.
+  if (equalBytes(drawn.root, keys.root) || !(await holdsAccount(client, options)))
+    return await access.withFormerKeys(drawn, options);
+  const { former = [] } = await access.withFormerKeys(keys, options);
+  return succeeding(drawn, [keys, ...former]);
+}
+
+/** Whether the proven state names this client's keys. A node gives no session to other keys. */
+async function holdsAccount(client: PhrClient, options: CallOptions): Promise<boolean> {
+  try {
+    const self = await client.people.myself(options);
+    return self !== undefined && equalBytes(self.keys.sign, client.keys.publicKeys.sign);
+  } catch (error) {
+    if (error instanceof ClientError && error.api?.code === 'unauthorized') return false;
+    throw error;
+  }
+}
+
+async function requireHolder(client: PhrClient, options: CallOptions): Promise<void> {
+  await client.signIn(options);
+  if (!(await holdsAccount(client, options)))
+    throw new ClientError('proof-invalid', { what: 'the new keys are not in the state' });
+}
+
+/** Refuses a passphrase that opens one of the old roots: whoever knows it would get the new root too. */
+async function requireNewPassphrase(
+  access: AccountAccess,
+  client: PhrClient,
+  { former = [] }: PersonKeys,
+  { name, passphrase }: NonNullable<ReplaceKeysInit['credential']>,
+  options: CallOptions,
+): Promise<void> {
+  const wraps = await client.account.wraps(options);
+  const names = wraps.flatMap(({ kind, label }) => (kind === 'passphrase' ? [label || name.trim()] : []));
+  for (const known of new Set(names)) {
+    const opened = await access
+      .unlock({ kind: 'passphrase', name: known, passphrase }, options)
+      .catch((error: unknown) => {
+        if (error instanceof CryptoError && error.code === 'open-failed') return undefined;
+        throw error;
+      });
+    if (opened !== undefined && former.some(({ root }) => equalBytes(root, opened.root)))
+      throw new ClientError('input-invalid', { what: 'passphrase-used' });
+  }
+}
+
+/** A full list of credentials must not block a replacement. Passphrases go last: the person may need hers to try again. */
+async function makeRoom({ account }: PhrClient, options: CallOptions): Promise<void> {
+  const order: readonly WrapLine['kind'][] = ['passphrase', 'recovery-code', 'passkey'];
+  const old = (await account.wraps(options))
+    .filter(({ isStale }) => isStale)
+    .toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+  for (const { lookup } of old.slice(OLD_CREDENTIALS_MAX)) await account.removeWrap(lookup, options);
+}
+
+/** The former roots first: with them, each new credential can finish the replacement by itself. */
+async function keepRoots({ account }: PhrClient, options: CallOptions): Promise<void> {
+  await account.keepFormerRoots(options);
+  await account.addRecoveryCode(options);
+}
+
+/** Returns the credentials that remain. */
+async function removeOldCredentials({ account }: PhrClient, options: CallOptions): Promise<WrapLine[]> {
+  const wraps = await account.wraps(options);
+  for (const { lookup, isStale } of wraps) if (isStale) await account.removeWrap(lookup, options);
+  return wraps.filter(({ isStale }) => !isStale);
+}

@@ -1,0 +1,371 @@
+import { deriveCompartment, equalBytes, toHex, writerKit } from '#crypto';
+import type { Compartment, CompartmentName, SealKeyPair, WriterKit } from '#crypto';
+import { KEYRING_PLACES, readKitSerial, readPerson, stateKeys } from '#consensus/ledger';
+import type { KeyringEntry, Person } from '#consensus/ledger';
+import { CATEGORIES } from '#client/clinical';
+import { ClientError, isLedgerRefusal } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { isWiped, newestSeed, seedOf } from './merge-seeds.ts';
+import type { DevicePlan, Seed } from './contents.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import type { VaultKeyring } from '../account/vault.ts';
+import { hasEndedAccess } from './ended-access.ts';
+import { KeyringLoader } from './loader.ts';
+import type { KeyringStatus } from './loader.ts';
+import { firstBoxOf } from './recipients.ts';
+import { NOT_A_READER, sealContents } from './seal-keyring.ts';
+
+/** How often keys are sealed again that somebody else was faster to change. */
+const ATTEMPTS_MAX = 5;
+/** Derived compartments that are kept. */
+const COMPARTMENTS_MAX = 20_000;
+/** What the ledger says when others changed the keyring, or who is in charge, while keys were sealed. */
+const OVERTAKEN = ['kit-serial-wrong', 'recipient-not-allowed'] as const;
+
+interface PublishInit {
+  /** Counts the kit serial up: the kits given before are superseded. */
+  readonly renewed: boolean;
+  /** People whom the user has chosen to make readers. Never filled by an automatic step. */
+  readonly newReaders?: readonly Uint8Array[];
+}
+
+/** Brings something that depends on the newest generation up to date. It must be cheap when there is nothing to do. */
+type RenewalStep = (patient: Uint8Array, options: CallOptions) => Promise<void>;
+
+const UNLOADED: KeyringStatus = {
+  serial: 0,
+  ledgerSerial: 0,
+  isSuspect: false,
+  isOwnBoxBehind: false,
+  isUnconfirmed: false,
+};
+
+/**
+ * The sealed keyring (SCHEME 7): seeds for the patient and her custodians, writer kits for her devices, as X-Wing
+ * boxes whose links are in the proven state. Kept in the vault, refreshed when the ledger names another box.
+ */
+export class Keyrings {
+  readonly #connection: Connection;
+  /** Derived compartments: a multiplication each, and a search over years asks for hundreds. */
+  readonly #compartments = new Map<string, Compartment>();
+  readonly #loader: KeyringLoader;
+  /** As of the last `load` or sealing, by patient (hex). */
+  readonly #statuses = new Map<string, KeyringStatus>();
+  readonly #steps: RenewalStep[] = [];
+  /** Patients (hex) whose steps are running. */
+  readonly #stepping = new Set<string>();
+  #renewed: Promise<unknown> = Promise.resolve();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    this.#loader = new KeyringLoader(connection);
+  }
+
+  status(patient: Uint8Array): KeyringStatus {
+    return this.#statuses.get(toHex(patient)) ?? UNLOADED;
+  }
+
+  /** What an anchor names: the serial of the keyring from which `kit` takes its kits (SCHEME 3). */
+  kitSerial(patient: Uint8Array): number {
+    return this.status(patient).serial;
+  }
+
+  /**
+   * Adds a step that runs at the end of every `loadToSeal` and `startGeneration` of a client that holds seeds. A step may
+   * call `loadToSeal` itself. If it fails with a `ClientError` the write goes on, and the next one tries again: whoever
+   * depends on the step must be able to see that it is outstanding.
+   */
+  afterRenewal(step: RenewalStep): void {
+    this.#steps.push(step);
+  }
+
+  /** What the vault holds for this patient, without asking anybody. */
+  remembered(patient: Uint8Array): VaultKeyring {
+    const { keyrings } = this.#connection.vault;
+    const found = keyrings.find((keyring) => equalBytes(keyring.patient, patient));
+    if (found) return found;
+    const fresh: VaultKeyring = {
+      patient: Uint8Array.from(patient),
+      boxes: [],
+      seeds: [],
+      kits: [],
+      devices: [],
+      isPublished: true,
+    };
+    keyrings.push(fresh);
+    return fresh;
+  }
+
+  /**
+   * The keyring as the ledger has it now, merged into what is remembered. Empty when nothing was ever sealed to us.
+   * `seal`: the key that it was sealed to, if that is a former one.
+   * @throws ClientError `record-invalid` when nothing opens
+   */
+  async load(
+    patient: Uint8Array,
+    options: CallOptions = {},
+    seal: SealKeyPair = this.#connection.keys.seal,
+  ): Promise<VaultKeyring> {
+    const mine = this.remembered(patient);
+    this.#statuses.set(toHex(patient), await this.#loader.load(mine, seal, options));
+    return mine;
+  }
+
+  /** A person or device in the proven state. @throws ClientError `not-found` */
+  async person(id: Uint8Array, options: CallOptions): Promise<Person> {
+    const proven = await this.#connection.state.read([stateKeys.person(id)], options);
+    const person = readPerson(proven.get, id);
+    if (!person) throw new ClientError('not-found', { what: 'person', id: toHex(id) });
+    return person;
+  }
+
+  /** Compartments of the categories and months, in every generation that is held, newest generation first. */
+  compartments(patient: Uint8Array, categories: readonly string[], months: readonly string[]): Compartment[] {
+    const seeds = this.remembered(patient)
+      .seeds.filter(({ category }) => categories.includes(category))
+      .toSorted((a, b) => b.generation - a.generation);
+    return seeds.flatMap((seed) => months.map((period) => this.#derive(seed, period)));
+  }
+
+  /** The one of this name; undefined without a seed for it. */
+  compartment(patient: Uint8Array, name: CompartmentName): Compartment | undefined {
+    const seed = seedOf(this.remembered(patient).seeds, name);
+    return seed && this.#derive(seed, name.period);
+  }
+
+  #derive({ category, generation, seed }: Seed, period: string): Compartment {
+    // Overwritten when a session ended: what were sealed under it, anybody could open.
+    if (isWiped(seed)) throw new ClientError('no-keys');
+    const name = `${toHex(seed)}/${category}/${generation}/${period}`;
+    const known = this.#compartments.get(name);
+    if (known) return known;
+    const derived = deriveCompartment(this.#connection.backend, seed, { category, generation, period });
+    if (this.#compartments.size >= COMPARTMENTS_MAX) this.#compartments.clear();
+    this.#compartments.set(name, derived);
+    return derived;
+  }
+
+  /** The kit with which this client writes into a category and month now: its own as a device, else derived. */
+  kit(patient: Uint8Array, category: string, period: string): WriterKit {
+    const { backend, keys } = this.#connection;
+    const { seeds, kits } = this.remembered(patient);
+    const newest = newestSeed(seeds, category);
+    if (newest) return writerKit(backend, this.#derive(newest, period), keys.id, newest.generation);
+    const kit = kits.find(({ name }) => name.category === category && name.period === period);
+    if (!kit) throw new ClientError('no-access', { what: 'no writer kit for this category and month' });
+    return kit;
+  }
+
+  /** Adds a fresh seed for every category that has none. */
+  ensureSeeds(patient: Uint8Array, categories: readonly string[]): void {
+    const mine = this.remembered(patient);
+    const missing = categories.filter((category) => !newestSeed(mine.seeds, category));
+    for (const category of missing) {
+      const seed = { category, generation: 0, seed: this.#connection.backend.random(32) };
+      this.#loader.drawn.add(seed);
+      mine.seeds.push(seed);
+      mine.isPublished = false;
+    }
+  }
+
+  /**
+   * As `load`, before anything is sealed: a new generation starts when somebody's access has ended since the last began,
+   * or when the newest keys are suspect or missing. Whoever seals next does it, once for all that ended.
+   * @throws ClientError `no-access` until this person has confirmed a patient who began anew
+   */
+  async loadToSeal(patient: Uint8Array, options: CallOptions = {}): Promise<VaultKeyring> {
+    const renewed = this.#renewed.then(() => this.#loadToSeal(patient, options));
+    this.#renewed = renewed.catch(() => undefined);
+    const mine = await renewed;
+    if (mine.seeds.length > 0) await this.#runSteps(patient, options);
+    return mine;
+  }
+
+  async #loadToSeal(patient: Uint8Array, options: CallOptions): Promise<VaultKeyring> {
+    const mine = await this.load(patient, options);
+    this.#requireConfirmed(patient);
+    for (let attempt = 1; mine.seeds.length > 0; attempt += 1) {
+      const { isSuspect, serial, ledgerSerial } = this.status(patient);
+      const isStale =
+        isSuspect || serial < ledgerSerial || (await hasEndedAccess(this.#connection, patient, options));
+      if (!isStale || (await this.#renew(mine, [], options)) !== undefined) break;
+      // Another client was faster: its generation is as good, if it began late enough.
+      if (attempt === ATTEMPTS_MAX) throw new ClientError('contended', { what: 'keyring' });
+      await this.load(patient, options);
+    }
+    // The patient keeps her own copy of what others started, so that her next sign-in need not look through the blocks.
+    if (this.status(patient).isOwnBoxBehind) await this.publish(patient, { renewed: false }, options);
+    return mine;
+  }
+
+  #requireConfirmed(patient: Uint8Array): void {
+    if (this.status(patient).isUnconfirmed)
+      throw new ClientError('no-access', { what: 'identity not confirmed' });
+  }
+
+  async #runSteps(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const name = toHex(patient);
+    if (this.#stepping.has(name)) return;
+    this.#stepping.add(name);
+    try {
+      // A generation that began meanwhile found the steps running, and left them to this call.
+      for (
+        let serial = -1, round = 0;
+        serial !== this.kitSerial(patient) && round < ATTEMPTS_MAX;
+        round += 1
+      ) {
+        serial = this.kitSerial(patient);
+        for (const step of this.#steps) {
+          await step(patient, options).catch((error: unknown) => {
+            if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
+          });
+        }
+      }
+    } finally {
+      this.#stepping.delete(name);
+    }
+  }
+
+  /**
+   * A new generation of every category, of `categories` too if they are new: what is written from now on is out of reach
+   * of every older key. Always of all, so that the height at which it began tells who has its keys. `load` comes first.
+   */
+  async startGeneration(
+    patient: Uint8Array,
+    categories: readonly string[] = [],
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const mine = this.remembered(patient);
+    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
+      const submitted = await this.#renew(mine, categories, options);
+      if (submitted !== undefined) {
+        await this.#runSteps(patient, options);
+        return submitted;
+      }
+      await this.load(patient, options);
+    }
+    throw new ClientError('contended', { what: 'keyring' });
+  }
+
+  /** Undefined when somebody else has changed the keyring meanwhile; nothing is known here then that is not there. */
+  async #renew(
+    mine: VaultKeyring,
+    categories: readonly string[],
+    options: CallOptions,
+  ): Promise<Submitted | undefined> {
+    const all = new Set([...mine.seeds.map(({ category }) => category), ...categories]);
+    const { serial, ledgerSerial } = this.status(mine.patient);
+    // Numbers of generations that this client was not given are taken.
+    const step = 1 + ledgerSerial - serial;
+    const seeds = [...all].map((category) => ({
+      category,
+      generation: (newestSeed(mine.seeds, category)?.generation ?? -step) + step,
+      seed: this.#connection.backend.random(32),
+    }));
+    try {
+      const submitted = await this.#seal(
+        { ...mine, seeds: [...mine.seeds, ...seeds] },
+        { renewed: true },
+        options,
+      );
+      const first = await firstBoxOf(this.#connection, mine.patient, this.kitSerial(mine.patient), options);
+      if (first !== undefined && !mine.boxes.includes(first.box.toString()))
+        return await this.#follow(mine, first, options);
+      mine.seeds = [...mine.seeds, ...seeds];
+      return submitted;
+    } catch (error) {
+      if (isLedgerRefusal(error, ...OVERTAKEN)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Takes over the generation that was there first, and seals that where one's own was written over it. */
+  async #follow(
+    mine: VaultKeyring,
+    first: KeyringEntry,
+    options: CallOptions,
+  ): Promise<Submitted | undefined> {
+    const taken = await this.#loader.take(mine, first, this.#connection.keys.seal, options);
+    if (taken instanceof ClientError) return undefined;
+    return await this.publish(mine.patient, { renewed: false }, options);
+  }
+
+  /** Replaces what a device is given kits for. No categories: it gets none any more. */
+  planDevice(patient: Uint8Array, plan: DevicePlan): void {
+    const mine = this.remembered(patient);
+    const others = mine.devices.filter(({ device }) => !equalBytes(device, plan.device));
+    mine.devices = plan.categories.length === 0 ? others : [...others, plan];
+    mine.isPublished = false;
+  }
+
+  /**
+   * Seals seeds to the patient's readers and kits to her devices, stores the boxes and puts their links on the ledger.
+   */
+  async publish(patient: Uint8Array, init: PublishInit, options: CallOptions = {}): Promise<Submitted> {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await this.#seal(this.remembered(patient), init, options);
+      } catch (error) {
+        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, ...OVERTAKEN)) throw error;
+        await this.load(patient, options);
+      }
+    }
+  }
+
+  /** Draws seeds for a patient of whose keys nothing opens any more, under the next serial. */
+  async restart(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const { get } = await this.#connection.state.read([stateKeys.kits(patient)], options);
+    this.#statuses.set(toHex(patient), { ...UNLOADED, ledgerSerial: readKitSerial(get, patient) });
+    this.ensureSeeds(patient, CATEGORIES);
+    return await this.publish(patient, { renewed: true }, options);
+  }
+
+  /** Makes these people readers, see `Care.giveKeys`. */
+  async give(
+    patient: Uint8Array,
+    newReaders: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const mine = await this.load(patient, options);
+    const isConfirming =
+      this.status(patient).isUnconfirmed && newReaders.some((id) => equalBytes(id, patient));
+    if (!isConfirming) {
+      await this.loadToSeal(patient, options).catch((error: unknown) => {
+        // A doctor who is assigned again cannot renew keys, but can hand the old ones back.
+        if (!(error instanceof ClientError) || error.facts['what'] !== NOT_A_READER) throw error;
+      });
+    }
+    if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
+    if (mine.seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
+    return await this.publish(patient, { renewed: false, newReaders }, options);
+  }
+
+  async #seal(contents: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
+    const { renewed, newReaders = [] } = init;
+    const { patient } = contents;
+    if (!newReaders.some((id) => equalBytes(id, patient))) this.#requireConfirmed(patient);
+    const { serial, ledgerSerial } = this.status(patient);
+    const kitSerial = renewed ? ledgerSerial + 1 : ledgerSerial;
+    // Keys from an earlier assignment are handed back under the serial that they belong to.
+    const giftSerial = renewed ? kitSerial : serial;
+    const derive = (seed: Seed, period: string): Compartment => this.#derive(seed, period);
+    const { submitted, own } = await sealContents(
+      this.#connection,
+      { contents, kitSerial, giftSerial, derive, newReaders },
+      options,
+    );
+    const mine = this.remembered(patient);
+    if (own) mine.boxes = [...mine.boxes.slice(1 - KEYRING_PLACES.length), own.toString()];
+    const isSuspect = !renewed && this.status(patient).isSuspect;
+    if (own)
+      this.#statuses.set(toHex(patient), {
+        ...UNLOADED,
+        serial: kitSerial,
+        ledgerSerial: kitSerial,
+        isSuspect,
+      });
+    mine.isPublished = true;
+    return submitted;
+  }
+}

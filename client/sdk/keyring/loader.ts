@@ -1,0 +1,203 @@
+/** Loads a patient's keys from the boxes that the ledger names for this client, and judges whether they are safe to write with. */
+import { equalBytes } from '#crypto';
+import type { SealKeyPair, WriterKit } from '#crypto';
+import {
+  inChargeKeys,
+  inChargeOf,
+  KEYRING_PLACES,
+  readKeyring,
+  readKitSerial,
+  readPerson,
+  readRestartHeight,
+  readSignKeysAt,
+  recoveredKeys,
+  stateKeys,
+  trustedSince,
+} from '#consensus/ledger';
+import type { KeyringEntry } from '#consensus/ledger';
+import type { VaultKeyring } from '../account/vault.ts';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { openKeyring, SHUT } from './open-keyring.ts';
+import type { Seed } from './contents.ts';
+import { FOREIGN_GENERATIONS_MAX, hasNewest, merged, requireRoom } from './merge-seeds.ts';
+import { firstBoxOf, isIdentityUnconfirmed } from './recipients.ts';
+
+/** How the keys that a client holds stand to the ledger. */
+export interface KeyringStatus {
+  /** The newest serial whose keys this client has. */
+  readonly serial: number;
+  /** The serial on the ledger. If it is higher, a generation has begun that this client was not given. */
+  readonly ledgerSerial: number;
+  /** The newest keys may be known to somebody who is no longer in charge. They still open what they sealed. */
+  readonly isSuspect: boolean;
+  /** The patient's own box lacks a generation that somebody else started. */
+  readonly isOwnBoxBehind: boolean;
+  /** See `isIdentityUnconfirmed`. */
+  readonly isUnconfirmed: boolean;
+}
+
+/** The state keys that `KeyringLoader.load` reads first. */
+export const keyringKeys = (patient: Uint8Array, holder: Uint8Array): Uint8Array[] => [
+  ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place)),
+  stateKeys.kits(patient),
+  stateKeys.keyringRestart(patient),
+  ...recoveredKeys(patient),
+  ...inChargeKeys(patient),
+];
+
+/** A box whose contents are in the vault. */
+interface Accepted {
+  readonly entry: KeyringEntry;
+  /** Absent when the box was opened by an earlier call. */
+  readonly opened?: { readonly seeds: readonly Seed[]; readonly isSenderActive: boolean };
+}
+
+const linkOf = ({ box }: KeyringEntry): string => box.toString();
+const serialOf = (accepted: readonly Accepted[]): number =>
+  Math.max(0, ...accepted.map(({ entry }) => entry.kitSerial ?? 0));
+
+export class KeyringLoader {
+  readonly #connection: Connection;
+  /** Kits that a device found in each box, by its link. */
+  readonly #kits = new Map<string, WriterKit[]>();
+  /** Seeds that this client drew itself. */
+  readonly drawn = new WeakSet<Seed>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /**
+   * Merges the boxes of the present state into `mine`. A box of another custodian that is unusable is left aside as long as
+   * another place has one that opens.
+   * @throws ClientError `record-invalid` when nothing opens
+   */
+  async load(mine: VaultKeyring, seal: SealKeyPair, options: CallOptions): Promise<KeyringStatus> {
+    const { state, keys, genesis } = this.#connection;
+    const { patient } = mine;
+    const isPatient = equalBytes(patient, keys.id);
+    const { get, header } = await state.read(keyringKeys(patient, keys.id), options);
+    const inCharge = inChargeOf(get, patient, header?.time ?? genesis.timeMs);
+    const isByInCharge = ({ by }: KeyringEntry): boolean => inCharge.some((id) => equalBytes(id, by));
+    const [ledgerSerial, restartHeight] = [readKitSerial(get, patient), readRestartHeight(get, patient)];
+    const boxes = KEYRING_PLACES.flatMap((place) => {
+      const entry = readKeyring(get, patient, keys.id, place);
+      return entry !== undefined && entry.height >= restartHeight ? { place, entry } : [];
+    });
+    const isKnown = (entry: KeyringEntry): boolean =>
+      seal === keys.seal &&
+      mine.boxes.includes(linkOf(entry)) &&
+      (mine.seeds.length > 0 || this.#kits.has(linkOf(entry)));
+    // Keys from before a restart have the same names as the new ones.
+    if (restartHeight > 0 && boxes.length > 0 && !boxes.some(({ entry }) => isKnown(entry))) mine.seeds = [];
+
+    const accepted: Accepted[] = [];
+    let fault: ClientError | undefined;
+    for (const { place, entry } of boxes) {
+      if (isKnown(entry)) {
+        accepted.push({ entry });
+        continue;
+      }
+      if (place === 'custodian' && (isPatient || !isByInCharge(entry))) {
+        const serials = { after: serialOf(accepted), through: ledgerSerial, fromHeight: restartHeight };
+        accepted.push(...(await this.#takeFirstBoxes(mine, entry, { ...serials, seal }, options)));
+      }
+      const taken = await this.take(mine, entry, seal, options);
+      if (!(taken instanceof ClientError)) accepted.push(taken);
+      else if (taken.facts['what'] !== SHUT && place !== 'custodian') throw taken;
+      else fault ??= taken;
+    }
+    if (accepted.length === 0 && fault !== undefined && mine.seeds.length === 0) throw fault;
+
+    const newestFirst = accepted.toSorted((a, b) => b.entry.height - a.entry.height);
+    const [newest] = newestFirst;
+    const own = boxes.find(({ place }) => place === 'own')?.entry;
+    // Keys that are handed back to her stem from a restart that somebody else may have made.
+    const isInherited = isPatient && (own?.height ?? 0) < trustedSince(get, patient);
+    const isSuspect =
+      newest !== undefined &&
+      (isInherited || !(isByInCharge(newest.entry) && this.#hasAllNewest(mine, newest)));
+    const isInState = ({ entry }: Accepted): boolean => boxes.some((box) => box.entry === entry);
+    // A suspect box is not remembered, so that it is judged again until a newer generation is there.
+    mine.boxes = accepted
+      .filter((one) => isInState(one) && !(isSuspect && one === newest && one.opened !== undefined))
+      .map(({ entry }) => linkOf(entry));
+    // A device writes with the newest kits of somebody in charge. Other kits would lead its readings past the patient.
+    const kits = newestFirst.find(({ entry }) => isByInCharge(entry));
+    mine.kits = (kits && this.#kits.get(linkOf(kits.entry))) ?? [];
+    const serial = serialOf(accepted);
+    return {
+      serial,
+      ledgerSerial,
+      isSuspect,
+      isOwnBoxBehind: isPatient && (own?.kitSerial ?? 0) < serial,
+      isUnconfirmed: mine.seeds.length > 0 && isIdentityUnconfirmed(get, patient, keys.id),
+    };
+  }
+
+  /** Whether the box has the newest seed of every category. One that it lacks was planted on this client alone. */
+  #hasAllNewest(mine: VaultKeyring, { opened }: Accepted): boolean {
+    if (opened === undefined) return true;
+    const given = mine.seeds.filter((seed) => seed.generation > 0 || !this.drawn.has(seed));
+    return opened.isSenderActive && hasNewest(opened.seeds, given);
+  }
+
+  /**
+   * Takes the box with which each generation began. Any custodian can write over the `custodian` place, but the blocks keep
+   * what was there, so nobody can take back keys that were once given.
+   */
+  async #takeFirstBoxes(
+    mine: VaultKeyring,
+    present: KeyringEntry,
+    range: { after: number; through: number; fromHeight: number; seal: SealKeyPair },
+    options: CallOptions,
+  ): Promise<Accepted[]> {
+    const accepted: Accepted[] = [];
+    const last = Math.min(range.through, range.after + FOREIGN_GENERATIONS_MAX);
+    for (let serial = range.after + 1; serial <= last; serial += 1) {
+      const first = await firstBoxOf(this.#connection, mine.patient, serial, options);
+      if (first === undefined || first.height < range.fromHeight || linkOf(first) === linkOf(present))
+        continue;
+      const taken = await this.take(mine, first, range.seal, options);
+      if (!(taken instanceof ClientError)) accepted.push(taken);
+    }
+    return accepted;
+  }
+
+  /** Opens a box and merges it into `mine`. Returns what is wrong with it instead, and then nothing was merged. */
+  async take(
+    mine: VaultKeyring,
+    entry: KeyringEntry,
+    seal: SealKeyPair,
+    options: CallOptions,
+  ): Promise<Accepted | ClientError> {
+    const { state, keys } = this.#connection;
+    const { patient } = mine;
+    // Whoever sealed it may have other keys by now: what counts is the one of the entry's block.
+    const sender = await state.read(
+      [stateKeys.person(entry.by), stateKeys.keyHistory(entry.by), stateKeys.kits(patient)],
+      options,
+    );
+    const signKeys = readSignKeysAt(sender.get, entry.by, entry.height);
+    try {
+      const contents = await openKeyring(this.#connection, entry, seal, { patient, signKeys }, options);
+      if (!equalBytes(contents.patient, patient))
+        throw new ClientError('record-invalid', { what: 'keyring' });
+      const next = merged(mine, contents);
+      if (![keys.id, patient].some((id) => equalBytes(entry.by, id)))
+        requireRoom(next, contents.seeds, entry.kitSerial ?? readKitSerial(sender.get, patient));
+      Object.assign(mine, next);
+      this.#kits.set(
+        linkOf(entry),
+        contents.kits.filter(({ writer }) => equalBytes(writer, keys.id)),
+      );
+      const isSenderActive = readPerson(sender.get, entry.by)?.status === 'active';
+      return { entry, opened: { seeds: contents.seeds, isSenderActive } };
+    } catch (error) {
+      if (error instanceof ClientError && error.code === 'record-invalid') return error;
+      throw error;
+    }
+  }
+}

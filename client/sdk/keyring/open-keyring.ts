@@ -1,0 +1,100 @@
+import { capsuleIn, DOMAIN, equalBytes, hash, toHex, unsealBox } from '#crypto';
+import type { SealKeyPair } from '#crypto';
+import type { KeyringEntry } from '#consensus/ledger';
+import { openedCapsule } from '#crypto/words';
+import { demand } from '#node/api';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { decodeContents } from './contents.ts';
+import type { KeyringContents } from './contents.ts';
+
+/** Fact of a box that does not open, as one sealed to a former key does not. */
+export const SHUT = 'keyring-shut';
+
+/**
+ * Where a device keeps what was in the keyrings of others between sessions, sealed by itself: a doctor has hundreds, and
+ * opening each takes milliseconds. With them lies what `Records.digest` makes of records.
+ */
+export interface KeptKeyrings {
+  get(name: string): Promise<Uint8Array | undefined>;
+  /** Never rejects: what is not kept is opened again. */
+  keep(name: string, contents: Uint8Array): Promise<void>;
+}
+
+interface OpenEntry {
+  readonly patient: Uint8Array;
+  readonly signKeys: readonly Uint8Array[];
+}
+
+/** What the box of one recipient must not be moved away from. */
+export const entryContext = (chainId: Uint8Array, patient: Uint8Array, recipient: Uint8Array): Uint8Array =>
+  hash(DOMAIN.keyring, chainId, patient, recipient);
+
+interface Opening {
+  readonly signal: AbortSignal | undefined;
+  readonly contents: Promise<KeyringContents>;
+}
+
+/** Boxes that are being opened now, by the name of their entry. */
+const openings = new WeakMap<Connection, Map<string, Opening>>();
+
+/**
+ * What an entry holds for us, from what the device kept when it was opened before, or else from its box. Two searches of one
+ * patient in one moment open it once.
+ * @throws ClientError `record-invalid` unless one of the keys signed the box for us.
+ */
+export async function openKeyring(
+  connection: Connection,
+  entry: KeyringEntry,
+  recipient: SealKeyPair,
+  sealed: OpenEntry,
+  options: CallOptions,
+): Promise<KeyringContents> {
+  const { signal } = options;
+  // The same box of the same sender in the same block: what was found true of it stays so.
+  const name = `${entry.box.toString()}/${toHex(entry.by)}/${entry.height}`;
+  if (recipient !== connection.keys.seal)
+    return await opened(connection, name, { entry, recipient, ...sealed }, options);
+  const mine = openings.get(connection) ?? new Map<string, Opening>();
+  openings.set(connection, mine);
+  const known = mine.get(name);
+  if (known && known.signal === signal) return await known.contents;
+  const contents = opened(connection, name, { entry, recipient, ...sealed }, options);
+  mine.set(name, { signal, contents });
+  try {
+    return await contents;
+  } finally {
+    mine.delete(name);
+  }
+}
+
+async function opened(
+  { backend, blocks, chainId, keptKeyrings, keys, signatures }: Connection,
+  name: string,
+  { entry, recipient, patient, signKeys }: OpenEntry & { entry: KeyringEntry; recipient: SealKeyPair },
+  options: CallOptions,
+): Promise<KeyringContents> {
+  const isOfOthers = recipient === keys.seal && !equalBytes(patient, keys.id);
+  const keeper = isOfOthers ? await keptKeyrings?.() : undefined;
+  const kept = await keeper?.get(name);
+  if (kept !== undefined) return decodeContents(kept);
+  const box = await blocks.get(entry.box, options);
+  const context = entryContext(chainId, patient, keys.id);
+  try {
+    // The platform's curves pay off for a doctor, who opens the keyrings of many patients.
+    const shared = isOfOthers ? await openedCapsule(capsuleIn(box), recipient) : undefined;
+    const sealed = { senderId: entry.by, recipient, context, box, shared };
+    const { plaintext, signature, message } = unsealBox(sealed);
+    await signatures.expect(signKeys.map((publicKey) => ({ signature, message, publicKey })));
+    demand(
+      signKeys.some((publicKey) => backend.signatures.verify(signature, message, publicKey)),
+      'signature',
+    );
+    const contents = decodeContents(plaintext);
+    void keeper?.keep(name, plaintext);
+    return contents;
+  } catch (cause) {
+    throw new ClientError('record-invalid', { what: SHUT }, { cause });
+  }
+}

@@ -1,0 +1,167 @@
+import { equalBytes, sealBox, writerKit } from '#crypto';
+import type { CID, Compartment, WriterKit } from '#crypto';
+import { KEYRING_ENTRIES_MAX } from '#consensus/ledger';
+import type { Person } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import { entryContext } from './open-keyring.ts';
+import { contentsOf, DEVICES_MAX, KEYRING_CONTENTS_BYTES_MAX, NOBODY } from './contents.ts';
+import type { KeyringContents, Seed } from './contents.ts';
+import { isWiped, newestSeed } from './merge-seeds.ts';
+import { recipientsOf } from './recipients.ts';
+import type { Recipient } from './recipients.ts';
+
+/** Fact of the error for a sender who is in charge but was not given the keys. */
+export const NOT_A_READER = 'not a reader';
+
+interface Sealing {
+  readonly contents: KeyringContents;
+  readonly kitSerial: number;
+  /** The serial of the newest seeds, which a `keyring.give` names. */
+  readonly giftSerial: number;
+  readonly derive: (seed: Seed, period: string) => Compartment;
+  /** People whom the user has chosen to make readers. Nobody else who lacks the keys gets a box. */
+  readonly newReaders: readonly Uint8Array[];
+}
+
+/**
+ * Seals the contents to the patient's readers and devices, stores the boxes and puts their links on the ledger. `own`: the
+ * link of the box that this client gets.
+ * @throws ClientError `no-access` when this client is no reader, or one of `newReaders` is not in charge of the patient
+ */
+export async function sealContents(
+  connection: Connection,
+  sealing: Sealing,
+  options: CallOptions,
+): Promise<{ submitted: Submitted; own: CID | undefined }> {
+  const { keys, submission, blocks } = connection;
+  const { contents, kitSerial, giftSerial } = sealing;
+  const { patient } = contents;
+  const recipients = chosen(await recipientsOf(connection, patient, options), keys.id, sealing);
+  const sealed = recipients.flatMap((recipient) => {
+    const bytes = boxFor(connection, sealing, recipient.person);
+    return bytes ? { ...recipient, bytes } : [];
+  });
+  const links = await blocks.put(
+    sealed.map(({ bytes }) => ({ codec: 'raw', bytes })),
+    options,
+  );
+  const boxes = sealed.flatMap((one, i) => (links[i] ? { ...one, box: links[i] } : []));
+  const isGift = (one: Recipient): boolean => one.needsGift && !equalBytes(one.person.id, keys.id);
+  const entries = boxes
+    .filter((one) => !isGift(one))
+    .map(({ person, box }) => ({ recipient: person.id, box }));
+  let submitted: Submitted | undefined;
+  // The patient's own entry is in the first update. Anybody in charge can name more people than one update takes.
+  for (let i = 0; i < entries.length; i += KEYRING_ENTRIES_MAX) {
+    const body = { patient, entries: entries.slice(i, i + KEYRING_ENTRIES_MAX), kitSerial };
+    submitted = await submission.submit('keyring.update', body, options);
+  }
+  for (const { person, box } of boxes.filter(isGift)) {
+    const body = {
+      patient,
+      recipient: person.id,
+      recipientKey: person.keys.sign,
+      box,
+      kitSerial: giftSerial,
+    };
+    submitted = await submission.submit('keyring.give', body, options);
+  }
+  if (submitted === undefined) throw new ClientError('no-access', { what: 'nobody to seal the keys to' });
+  return { submitted, own: entries.find(({ recipient }) => equalBytes(recipient, keys.id))?.box };
+}
+
+/** Those of `all` who get a box from `sender`. */
+function chosen(
+  all: readonly Recipient[],
+  sender: Uint8Array,
+  { contents, newReaders }: Sealing,
+): Recipient[] {
+  const find = (id: Uint8Array): Recipient | undefined => all.find(({ person }) => equalBytes(person.id, id));
+  const named = newReaders.flatMap((id) => find(id) ?? []);
+  if (named.length < newReaders.length)
+    throw new ClientError('no-access', { what: 'recipient not in charge' });
+  const self = find(sender);
+  // The ledger tells a sender who is not in charge why.
+  if (self === undefined || self.hasKeys || equalBytes(sender, contents.patient))
+    return all.filter((one) => one.hasKeys || one === self || named.includes(one));
+  // A doctor with keys from an earlier assignment can only hand them back to the patient.
+  const handedBack = named.filter(
+    ({ person, hasKeys }) => !hasKeys && equalBytes(person.id, contents.patient),
+  );
+  if (handedBack.length === 0) throw new ClientError('no-access', { what: NOT_A_READER });
+  return handedBack;
+}
+
+/** An X-Wing box of one of a few sizes; none for a device that has nothing to write. */
+function boxFor(
+  connection: Connection,
+  sealing: Sealing,
+  { id, role, keys: { seal } }: Person,
+): Uint8Array | undefined {
+  const { patient, seeds, devices } = sealing.contents;
+  const isDevice = role === 'device';
+  // Overwritten when a session ended while this was on its way: nobody may find these in place of his keys.
+  if (seeds.some(({ seed }) => isWiped(seed))) throw new ClientError('no-keys');
+  const kits = isDevice ? kitsFor(connection, sealing, id) : [];
+  if (isDevice && kits.length === 0) return undefined;
+  const contents = { patient, seeds: isDevice ? [] : seeds, kits, devices: isDevice ? [] : devices };
+  return sealBox(connection.backend, {
+    sender: { id: connection.keys.id, secretKey: connection.keys.sign.secretKey },
+    recipientSeal: seal,
+    context: entryContext(connection.chainId, patient, id),
+    plaintext: paddedContentsOf(contents),
+  });
+}
+
+/** Kits of the newest generation for what the device was enrolled for. */
+function kitsFor(
+  { backend }: Connection,
+  { contents: { seeds, devices }, kitSerial, derive }: Sealing,
+  device: Uint8Array,
+): WriterKit[] {
+  const plan = devices.find((known) => equalBytes(known.device, device));
+  return (plan?.categories ?? []).flatMap((category) => {
+    const newest = newestSeed(seeds, category);
+    if (!newest || !plan) return [];
+    return plan.months.map((period) => writerKit(backend, derive(newest, period), device, kitSerial));
+  });
+}
+
+const SIZE_LEAST = 8 * 1024;
+const SIZE_STEP = 32 * 1024;
+/** A text of 23 letters takes 24 bytes, and one more letter two more. */
+const FILLER_TEXT_BYTES = 24;
+
+/**
+ * As `contentsOf`, filled up to one of a few sizes: what is exact would tell how often access was withdrawn. It is filled by
+ * a plan for nobody's device, which every release of this format reads.
+ */
+function paddedContentsOf(contents: KeyringContents): Uint8Array {
+  const filledWith = (categories: string[]): Uint8Array =>
+    contentsOf({ ...contents, devices: [...contents.devices, { device: NOBODY, categories, months: [] }] });
+  const least = filledWith([]).length;
+  const size = sizeFor(least);
+  const missing = size - least;
+  const isRoom = size <= KEYRING_CONTENTS_BYTES_MAX && contents.devices.length < DEVICES_MAX;
+  return isRoom ? filledWith(fillerTexts(missing)) : contentsOf(contents);
+}
+
+/** The next power of two, and above `SIZE_STEP` the next multiple of that. */
+function sizeFor(length: number): number {
+  if (length > SIZE_STEP) return Math.ceil(length / SIZE_STEP) * SIZE_STEP;
+  return Math.max(SIZE_LEAST, 2 ** Math.ceil(Math.log2(length)));
+}
+
+/** Texts that make an empty list in CBOR longer by exactly this many bytes. */
+function fillerTexts(bytes: number): string[] {
+  // The head of a list grows with its length: by one byte from 24 on, by two from 256 on.
+  const headOf = (count: number): number => (count < 24 ? 0 : count < 256 ? 1 : 2);
+  let count = Math.ceil(bytes / FILLER_TEXT_BYTES);
+  if (count * FILLER_TEXT_BYTES + headOf(count) < bytes) count += 1;
+  const left = bytes - headOf(count);
+  const each = Math.floor(left / Math.max(1, count));
+  return Array.from({ length: count }, (_, i) => ' '.repeat(each - 1 + (i < left - each * count ? 1 : 0)));
+}

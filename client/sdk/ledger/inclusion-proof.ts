@@ -1,0 +1,73 @@
+import { DOMAIN, equalBytes, fromBase64Url, verifyTagged } from '#crypto';
+import type { Backend } from '#crypto';
+import { bodyMatchesHeader, decodeBlock, encodeHeader, hashHeader } from '#consensus';
+import type { Block, Header } from '#consensus';
+import { decodeTransaction, transactionProof, verifyTransactionInclusion } from '#consensus/ledger';
+import type { DecodedTransaction, ValidatorHistory } from '#consensus/ledger';
+import { ledgerBlockSchema } from '#node/api';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { CommittedTransaction } from '#node/api';
+import { demand, leastCount } from '#node/api';
+
+/**
+ * Fetches the block of a height and keeps what proves one transaction of it.
+ * @throws ClientError `proof-invalid` when the node shows another block, or one without it.
+ */
+export async function gatherCommitted(
+  { api, state }: Connection,
+  height: number,
+  isWanted: (transaction: DecodedTransaction) => boolean,
+  options: CallOptions,
+): Promise<CommittedTransaction> {
+  const request = { method: 'GET', path: `/ledger/${height}` } as const;
+  const answer = await api.json(request, ledgerBlockSchema, options);
+  const certificate = fromBase64Url(answer.certificate);
+  const block = blockOf(fromBase64Url(answer.block));
+  const header = encodeHeader(block.header);
+  const certified = await state.verifiedHead(header, certificate, options);
+  const isIt =
+    certified.height === height &&
+    equalBytes(hashHeader(certified), hashHeader(block.header)) &&
+    bodyMatchesHeader(block);
+  const index = isIt ? block.transactions.findIndex((wire) => isWanted(decodeTransaction(wire))) : -1;
+  const transaction = block.transactions[index];
+  if (transaction === undefined) throw new ClientError('proof-invalid', { what: 'the block', height });
+  const { count, path } = transactionProof(block.transactions, index);
+  return { transaction, header, certificate, place: { index, count: leastCount(index, count), path } };
+}
+
+function blockOf(bytes: Uint8Array): Block {
+  try {
+    return decodeBlock(bytes);
+  } catch (cause) {
+    throw new ClientError('proof-invalid', { what: 'block' }, { cause });
+  }
+}
+
+/**
+ * A quorum certified the block, and the block holds the transaction. Who signed it `isSignedBy` says.
+ * @throws ClientError `proof-invalid`, LedgerError, CryptoError
+ */
+export function verifyCommitted(
+  history: ValidatorHistory,
+  { transaction, header, certificate, place }: CommittedTransaction,
+): { readonly block: Header; readonly decoded: DecodedTransaction } {
+  const block = history.verifyHead(header, certificate);
+  verifyTransactionInclusion(block, transaction, place);
+  // Neighbouring counts give the same path: the least of them is the one that a file may name.
+  demand(place.count === leastCount(place.index, place.count), 'place in the block');
+  const decoded = decodeTransaction(transaction);
+  demand(equalBytes(decoded.transaction.chainId, history.chainId), 'another chain');
+  return { block, decoded };
+}
+
+/** True when this key signed the transaction. Never throws. */
+export function isSignedBy(
+  backend: Backend,
+  { signedBytes, signature }: DecodedTransaction,
+  signKey: Uint8Array,
+): boolean {
+  return verifyTagged(backend, DOMAIN.transactionSignature, signedBytes, signature, signKey);
+}

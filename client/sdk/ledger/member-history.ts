@@ -1,0 +1,167 @@
+import { DOMAIN, equalBytes, fromBase64Url, fromHex, hash, toHex } from '#crypto';
+import type { SignatureCheck } from '#crypto/words';
+import { commitSignatures, decodeCertificate, validatorsHashOf } from '#consensus';
+import type { Header, ValidatorSet } from '#consensus';
+import { LedgerError, ValidatorHistory } from '#consensus/ledger';
+import type { Genesis, SetChange } from '#consensus/ledger';
+import { setChangesSchema } from '#node/api';
+import { ClientError, proofFault } from '#node/api';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { GoodSignatures } from './signature-preverifier.ts';
+import type { NodeApi } from '../transport/http-client.ts';
+import type { Vault } from '../account/vault.ts';
+
+/**
+ * How long what a client knows of the members holds without a word from people: institutions that left may, later,
+ * forge a history away from their time that no proof tells from the true one, so who was away for longer compares the
+ * fingerprint of the present members before going on.
+ */
+export const MEMBERS_TRUST_MS = 30 * 24 * 3_600_000;
+
+/**
+ * Value of the `members` option that accepts the node's chain of certified member changes without a fingerprint. The chain is
+ * still verified from the genesis and must not contradict the vault.
+ */
+export const TRUST_NODE = 'trust-node';
+
+/** What a vault keeps of the members: the newest set that was verified, and the time of the newest head under it. */
+export interface MemberTrust {
+  fromHeight: number;
+  /** `validatorsHash` of headers, 32 bytes: its hex is the fingerprint that people compare. */
+  hash: Uint8Array;
+  timeMs: number;
+}
+
+export interface MemberHistoryInit {
+  readonly api: NodeApi;
+  readonly signatures: GoodSignatures;
+  readonly genesis: Genesis;
+  readonly vault: Vault;
+  readonly clock: { now(): number };
+  /** See `ConnectionInit.members`. */
+  readonly members: string | undefined;
+}
+
+/**
+ * The validator sets that this client believes in, followed from the genesis by the chain of certified changes, never
+ * back behind what the vault remembers.
+ */
+export class MemberHistory {
+  readonly #init: MemberHistoryInit;
+  #history: ValidatorHistory;
+
+  constructor(init: MemberHistoryInit) {
+    this.#init = init;
+    this.#history = new ValidatorHistory(init.signatures.backend, init.genesis);
+  }
+
+  /** The changes that others need to follow to the newest set, in order. */
+  validatorsAt(height: number): ValidatorSet {
+    return this.#history.setAt(height);
+  }
+
+  get changes(): readonly SetChange[] {
+    return this.#history.changes;
+  }
+
+  /**
+   * Verifies a certified head, after following the changes that the node shows if it is of a set not known yet.
+   * @throws ClientError `proof-invalid`, `members-unconfirmed`
+   */
+  async verifiedHead(header: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<Header> {
+    if (this.#isBehindVault()) await this.#follow(options);
+    await this.expect([{ header, certificate }]);
+    try {
+      return this.#accept(this.#history.verifyHead(header, certificate));
+    } catch (cause) {
+      const isOther = cause instanceof LedgerError && cause.facts['field'] === 'validatorsHash';
+      if (!isOther) throw proofFault('certificate', cause);
+    }
+    await this.#follow(options);
+    try {
+      return this.#accept(this.#history.verifyHead(header, certificate));
+    } catch (cause) {
+      throw proofFault('certificate', cause);
+    }
+  }
+
+  /** See `GoodSignatures`: for many heads that are to be verified next. */
+  async expect(heads: readonly { header: Uint8Array; certificate: Uint8Array }[]): Promise<void> {
+    await this.#init.signatures.expect(heads.flatMap(({ certificate }) => this.#checksOf(certificate)));
+  }
+
+  /** None of what is no certificate: that is said when it is verified. */
+  #checksOf(bytes: Uint8Array): SignatureCheck[] {
+    try {
+      const certificate = decodeCertificate(bytes);
+      const validators = this.#history.setAt(certificate.height);
+      const signatures = commitSignatures(certificate, this.#history.chainId, validators) ?? [];
+      return signatures.map(({ message, ...rest }) => ({ ...rest, message: hash(DOMAIN.vote, message) }));
+    } catch {
+      return [];
+    }
+  }
+
+  #isBehindVault(): boolean {
+    const { trust } = this.#init.vault;
+    return trust !== null && !knows(this.#history, trust);
+  }
+
+  #accept(header: Header): Header {
+    const { vault } = this.#init;
+    const { trust } = vault;
+    const validators = this.#history.setAt(header.height);
+    const fromHeight = this.#history.fromHeightAt(header.height);
+    const isNewer = trust === null || fromHeight > trust.fromHeight;
+    if (isNewer || (fromHeight === trust.fromHeight && header.time > trust.timeMs))
+      vault.trust = { fromHeight, hash: validatorsHashOf(validators), timeMs: header.time };
+    return header;
+  }
+
+  /** All or nothing: a chain of changes that breaks, or does not pass what is known, leaves this history as it was. */
+  async #follow(options: CallOptions): Promise<void> {
+    const { api, genesis, signatures, vault } = this.#init;
+    const request = { method: 'GET', path: '/changes' } as const;
+    const answer = await api.json(request, setChangesSchema, options, 'no-session');
+    const history = new ValidatorHistory(signatures.backend, genesis);
+    try {
+      // What was verified before comes first: a change that contradicts it is refused.
+      for (const change of this.#history.changes) history.follow(change);
+      for (const { header, certificate, validators } of answer.changes) {
+        history.follow({
+          header: fromBase64Url(header),
+          certificate: fromBase64Url(certificate),
+          validators: validators.map(({ id, publicKey }) => ({
+            id: fromHex(id),
+            publicKey: fromHex(publicKey),
+          })),
+        });
+      }
+    } catch (cause) {
+      throw proofFault('change of the members', cause);
+    }
+    if (vault.trust !== null && !knows(history, vault.trust))
+      throw new ClientError('proof-invalid', { what: 'another history' });
+    this.#requireTrust(history);
+    this.#history = history;
+  }
+
+  #requireTrust(history: ValidatorHistory): void {
+    const { clock, genesis, members, vault } = this.#init;
+    const fingerprint = toHex(validatorsHashOf(history.setAt(Number.MAX_SAFE_INTEGER)));
+    const isNew = history.changes.length > this.#history.changes.length;
+    const known = vault.trust !== null && toHex(vault.trust.hash) === fingerprint;
+    const sinceMs = clock.now() - (vault.trust?.timeMs ?? genesis.timeMs);
+    if (!isNew || known || sinceMs <= MEMBERS_TRUST_MS) return;
+    if (members === TRUST_NODE || members?.toLowerCase() === fingerprint) return;
+    const what = members === undefined ? 'no fingerprint given' : 'the given fingerprint does not match';
+    throw new ClientError('members-unconfirmed', { what, fingerprint, changes: history.changes.length });
+  }
+}
+
+function knows(history: ValidatorHistory, { fromHeight, hash }: MemberTrust): boolean {
+  return (
+    history.fromHeightAt(fromHeight) === fromHeight &&
+    equalBytes(validatorsHashOf(history.setAt(fromHeight)), hash)
+  );
+}

@@ -1,0 +1,192 @@
+import { CryptoError, equalBytes, fromBase64Url, fromHex, toHex } from '#crypto';
+import { blindIdentity, identityTags, witnessedTag } from '#crypto/identity';
+import type { BlindedIdentity, IdentityEvaluation } from '#crypto/identity';
+import { readIdentified, readIdentityKey, stateKeys } from '#consensus/ledger';
+import { identitiesSchema, identityKeySchema } from '#node/api';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { Consortium } from '../consortium/consortium.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { identityInputs } from './identity-input.ts';
+import type { Identity, IdentityBasis } from './identity-input.ts';
+import type { Submitted } from '../ledger/submission.ts';
+
+/** Other institutions whose keys go into a person's tags: one of them in reach later is enough to find her again. */
+const WITNESSES = 2;
+
+/** A registration that the same identity has already. */
+export interface IdentityMatch {
+  readonly institution: Uint8Array;
+  readonly person: Uint8Array;
+  readonly basis: IdentityBasis;
+}
+
+export interface IdentitySearch {
+  readonly matches: IdentityMatch[];
+  /**
+   * Institutions of whose patients some or all could not be looked for, and why: a refusal, `no-key`,
+   * `evaluation-invalid`, the network, or `witnesses-away` when so many others are away that a patient may be missed.
+   */
+  readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
+}
+
+export interface IdentityCheck extends IdentitySearch {
+  /** For `people.approve`: the home institution's tags of this identity. */
+  readonly identifiers: Uint8Array[];
+}
+
+/** Whether somebody is registered, here or elsewhere (SCHEME 9). */
+export class Identities {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Publishes the key of this client's node on the ledger, once for good. By an administrator of it. */
+  async publishKey(options: CallOptions = {}): Promise<Submitted> {
+    const { api, submission } = this.#connection;
+    const said = await api.json({ method: 'GET', path: '/identity/key' }, identityKeySchema, options);
+    const body = { publicKey: fromHex(said.publicKey), signature: fromBase64Url(said.signature) };
+    return await submission.submit('identity.publish', body, options);
+  }
+
+  /** `publishKey`, unless the ledger has one: without it this institution can neither ask nor be asked. */
+  async ensureKey(options: CallOptions = {}): Promise<void> {
+    const { nodeId, state } = this.#connection;
+    const id = fromHex(nodeId);
+    const { get } = await state.read([stateKeys.identityKey(id)], options);
+    if (readIdentityKey(get, id) === undefined) await this.publishKey(options);
+  }
+
+  /**
+   * Asks every institution about a patient's open application, or her wish to move here, blinded: none of them, and no node, learns the
+   * attributes. What they say is checked against their published keys, and the registrations are proven state.
+   * @throws ClientError `input-invalid` for bad attributes; `no-access` when the own institution gives no tags
+   */
+  async check(applicant: Uint8Array, identity: Identity, options: CallOptions = {}): Promise<IdentityCheck> {
+    const { nodeId } = this.#connection;
+    const asked = await this.#ask(applicant, identity, options);
+    const own = asked.tagged.find(({ institution }) => toHex(institution) === nodeId);
+    if (own === undefined) {
+      const code = asked.unchecked.find(({ institution }) => toHex(institution) === nodeId)?.code ?? 'no-key';
+      throw new ClientError('no-access', { what: 'tags of the own institution', code });
+    }
+    const identifiers = witnessedTags(asked.tagged, own);
+    if (identifiers.length === 0)
+      throw new ClientError('no-access', { what: 'tags of another institution', code: 'no-key' });
+    return { identifiers, ...(await this.#matches(applicant, asked, options)) };
+  }
+
+  /**
+   * Looks for a patient by what she or her document says, for a doctor who has her before him or an auditor to whom she turned:
+   * in the same way, and a few times a day. Nobody learns for whom, and it gives no more than where she is registered.
+   * @throws ClientError `input-invalid` for bad attributes; `refused` for who is neither at the node's institution
+   */
+  async find(identity: Identity, options: CallOptions = {}): Promise<IdentitySearch> {
+    const { id } = this.#connection.keys;
+    const asked = await this.#ask(id, identity, options);
+    return await this.#matches(id, asked, options);
+  }
+
+  async #ask(about: Uint8Array, identity: Identity, options: CallOptions): Promise<Asked> {
+    const { api, backend, state } = this.#connection;
+    const inputs = identityInputs(identity);
+    const items = inputs.map(({ input }) => blindIdentity(backend, input));
+    const json = { applicant: toHex(about), blinded: items.map(({ blinded }) => toHex(blinded)) };
+    const request = { method: 'POST', path: '/identity/evaluations', json } as const;
+    const { answers, refusals } = await api.json(request, identitiesSchema, options);
+    const members = await new Consortium(this.#connection).members(options);
+    const institutions = members.map(({ id }) => id);
+    const published = await state.read(institutions.map(stateKeys.identityKey), options);
+    const asked: Asked = { bases: inputs.map(({ basis }) => basis), tagged: [], unchecked: [] };
+    for (const institution of institutions) {
+      const name = toHex(institution);
+      const answer = answers.find(({ node }) => node === name);
+      const refused = refusals.find(({ node }) => node === name)?.code ?? 'unavailable';
+      const key = readIdentityKey(published.get, institution);
+      const tags = key === undefined ? 'no-key' : answer ? tagsOf(items, answer, key) : refused;
+      if (typeof tags === 'string') asked.unchecked.push({ institution, code: tags });
+      else asked.tagged.push({ institution, tags });
+    }
+    return asked;
+  }
+
+  /** Registrations under these tags, but that of `except`. */
+  async #matches(
+    except: Uint8Array,
+    { bases, tagged, unchecked }: Asked,
+    options: CallOptions,
+  ): Promise<IdentitySearch> {
+    const pairs = tagged.flatMap((home) =>
+      tagged.flatMap((witness) => (witness === home ? [] : [{ home, witness }])),
+    );
+    const all = pairs.flatMap(({ home, witness }) =>
+      bases.map((basis, i) => ({
+        institution: home.institution,
+        tag: witnessedTag(home.tags[i] ?? new Uint8Array(), witness.tags[i] ?? new Uint8Array()),
+        basis,
+      })),
+    );
+    // Nobody can say which two witnesses somebody's tags have: with so many away, both may be.
+    const isUnclear = unchecked.length >= WITNESSES;
+    const away = isUnclear ? tagged.map(({ institution }) => ({ institution, code: 'witnesses-away' })) : [];
+    return { matches: await this.#lookUp(except, all, options), unchecked: [...unchecked, ...away] };
+  }
+
+  async #lookUp(
+    applicant: Uint8Array,
+    all: readonly { institution: Uint8Array; tag: Uint8Array; basis: IdentityBasis }[],
+    options: CallOptions,
+  ): Promise<IdentityMatch[]> {
+    const keys = all.map(({ institution, tag }) => stateKeys.identifier(institution, tag));
+    const proven = await this.#connection.state.read(keys, options);
+    const found = all.flatMap(({ institution, tag, basis }) => {
+      const person = readIdentified(proven.get, institution, tag);
+      // Who moves is registered at her former home.
+      const isOther = person !== undefined && !equalBytes(person, applicant);
+      return isOther ? [{ institution, person, basis }] : [];
+    });
+    // Found by each of its witnesses.
+    return [...new Map(found.map((one) => [`${toHex(one.person)}/${one.basis}`, one])).values()];
+  }
+}
+
+interface Tagged {
+  readonly institution: Uint8Array;
+  readonly tags: Uint8Array[];
+}
+
+interface Asked {
+  /** Of each tag. */
+  readonly bases: readonly IdentityBasis[];
+  readonly tagged: Tagged[];
+  readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
+}
+
+/** The own institution's tags, each with those that come next after it in the order of ids. */
+function witnessedTags(tagged: readonly Tagged[], own: Tagged): Uint8Array[] {
+  const place = tagged.indexOf(own);
+  const others = [...tagged.slice(place + 1), ...tagged.slice(0, place)].slice(0, WITNESSES);
+  return own.tags.flatMap((tag, i) =>
+    others.map(({ tags }) => witnessedTag(tag, tags[i] ?? new Uint8Array())),
+  );
+}
+
+/** The tags, or why an institution's answer can not be used: a wrong key must never look like "not registered". */
+function tagsOf(
+  items: readonly BlindedIdentity[],
+  answer: { evaluated: string[]; proof: string },
+  publicKey: Uint8Array,
+): Uint8Array[] | 'evaluation-invalid' {
+  try {
+    const evaluation: IdentityEvaluation = {
+      evaluated: answer.evaluated.map((point) => fromHex(point)),
+      proof: fromBase64Url(answer.proof),
+    };
+    return identityTags(items, evaluation, publicKey);
+  } catch (error) {
+    if (error instanceof CryptoError) return 'evaluation-invalid';
+    throw error;
+  }
+}

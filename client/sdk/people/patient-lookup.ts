@@ -1,0 +1,70 @@
+import { parseResource } from '#client/clinical';
+import type { Resource } from '#client/clinical';
+import type { PhrClient } from '../client.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import { ClientError } from '#node/api';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** Hospitals that wrote down who she is; of more the newest. */
+const PATIENTS_MAX = 16;
+
+type Reader = Pick<PhrClient, 'people' | 'profiles' | 'records'>;
+
+/** Who a patient is by the application of her account, as a Patient; undefined where this person may not read it. */
+export async function accountPatient(
+  client: Reader,
+  patient: Uint8Array,
+  options: CallOptions = {},
+): Promise<Resource | undefined> {
+  const person = await client.people.find(patient, options);
+  const profile = person && (await client.profiles.of(person, options));
+  if (profile === undefined) return undefined;
+  const { family, given, birthDate, sex } = profile;
+  const gender = sex === '' ? {} : { gender: sex };
+  const born = birthDate === '' ? {} : { birthDate };
+  return { resourceType: 'Patient', name: [{ family, given: [given] }], ...gender, ...born };
+}
+
+/**
+ * What is known of who a patient is, as Patient resources: by her account, else by her record. Empty where neither says
+ * anything.
+ * @throws ClientError
+ */
+export async function knownPatients(
+  client: Reader,
+  patient: Uint8Array,
+  options: CallOptions = {},
+): Promise<Resource[]> {
+  const known = await accountPatient(client, patient, options);
+  if (known !== undefined) return [known];
+  const records = await patientRecords(client, { patient, limit: PATIENTS_MAX }, options);
+  return records.flatMap(({ resource }) => patientIn(resource));
+}
+
+/** The Patients in her record, opened; none for who may not read them. @throws ClientError */
+export async function patientRecords(
+  client: Reader,
+  init: { patient: Uint8Array; limit?: number },
+  options: CallOptions,
+): Promise<OpenedRecord[]> {
+  try {
+    const { hits } = await client.records.search(
+      { ...init, categories: ['demographics'], keywords: ['type:Patient'] },
+      options,
+    );
+    return await client.records.openAll(hits, options);
+  } catch (error) {
+    if (error instanceof ClientError && error.code === 'no-access') return [];
+    throw error;
+  }
+}
+
+export function patientIn(bytes: Uint8Array): Resource[] {
+  try {
+    const resource = parseResource(bytes);
+    return resource.resourceType === 'Patient' ? [resource] : [];
+  } catch {
+    // Of whatever writer: what cannot be read says nothing of her.
+    return [];
+  }
+}

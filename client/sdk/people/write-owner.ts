@@ -1,0 +1,44 @@
+import { toHex } from '#crypto';
+import { encodeResource, keywordsOf, parseResource, PERIOD_ALL } from '#client/clinical';
+import type { PhrClient } from '../client.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { patientIn, patientRecords } from './patient-lookup.ts';
+import { isOwner, OWNER_RECORD, ownerResource } from './owner-resource.ts';
+
+type Writer = Pick<PhrClient, 'keys' | 'people' | 'profiles' | 'records'>;
+
+/**
+ * Puts into the record who she is, by her own application, when it has no word of it: the application is sealed to the
+ * office, and a doctor must never read a record without a name above it. A file about somebody else is no such word.
+ * Writes nothing for who may not read the application.
+ * @throws ClientError
+ */
+export async function writeOwnerOnce(
+  client: Writer,
+  patient: Uint8Array,
+  options: CallOptions = {},
+): Promise<void> {
+  const { hit, nonce } = await client.records.named({ patient, ...OWNER_RECORD }, options);
+  if (hit !== undefined) return;
+  // One from before it had a name gets it with a new version.
+  const before = (await patientRecords(client, { patient }, options)).find(
+    (record) =>
+      record.hit.amendedBy === null && patientIn(record.resource).some((one) => isOwner(one, patient)),
+  );
+  const resource = before?.resource ?? (await byApplication(client, patient, options));
+  if (resource === undefined) return;
+  const place = { category: OWNER_RECORD.category, month: PERIOD_ALL };
+  const keywords = keywordsOf(parseResource(resource), { ...place, author: toHex(client.keys.id) });
+  const record = { resource, ...place, keywords, nonce, ...(before && { amends: before.hit }) };
+  await client.records.upload({ patient, records: [record] }, options);
+}
+
+async function byApplication(
+  client: Writer,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<Uint8Array | undefined> {
+  const person = await client.people.find(patient, options);
+  const profile = person && (await client.profiles.of(person, options));
+  return profile && encodeResource(ownerResource(patient, profile));
+}

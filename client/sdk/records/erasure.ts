@@ -1,0 +1,72 @@
+import { equalBytes, toHex } from '#crypto';
+import { readErasureRequests, stateKeys } from '#consensus/ledger';
+import type { ErasureRequest } from '#consensus/ledger';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Submitted } from '../ledger/submission.ts';
+
+type ErasureStep = (patient: Uint8Array, options: CallOptions) => Promise<void>;
+
+/**
+ * Records that a patient wants gone: the ledger keeps a tombstone, nodes delete what it names. A guardian, and a recovered
+ * account that was not given its keys back, must `request` an erasure seven days ahead; otherwise the ledger refuses it
+ * with `erasure-not-requested` or `window-open`.
+ */
+export class Erasure {
+  readonly #connection: Connection;
+  readonly #afterErasure: ErasureStep;
+
+  constructor(connection: Connection, afterErasure: ErasureStep) {
+    this.#connection = connection;
+    this.#afterErasure = afterErasure;
+  }
+
+  /**
+   * Announces the erasure of up to 64 records, or of the patient's account. This erases nothing: call `erase` or
+   * `erasePerson` after seven days and within thirty more, unless somebody has cancelled it.
+   */
+  async request(
+    patient: Uint8Array,
+    what: readonly Uint8Array[] | 'person',
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const body = { patient, records: what === 'person' ? null : what };
+    return await this.#connection.submission.submit('erasure.request', body, options);
+  }
+
+  /** Open requests about a patient, oldest first (proven). `records` is null for the account. */
+  async requests(patient: Uint8Array, options: CallOptions = {}): Promise<ErasureRequest[]> {
+    const { state, genesis } = this.#connection;
+    const { get, header } = await state.read([stateKeys.erasureRequests(patient)], options);
+    return readErasureRequests(get, patient, header?.time ?? genesis.timeMs);
+  }
+
+  /** Cancels all open requests: by the patient, a guardian or a doctor in charge, also while suspended. */
+  async cancel(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('erasure.cancel', { patient }, options);
+  }
+
+  /** By the patient or a guardian, up to 64 records at once, all or none. What others have read stays read. */
+  async erase(
+    patient: Uint8Array,
+    records: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const { erased, submission } = this.#connection;
+    const submitted = await submission.submit('record.erase', { patient, records }, options);
+    for (const id of records) erased.add(toHex(id));
+    await this.#afterErasure(patient, options);
+    return submitted;
+  }
+
+  /**
+   * By the patient or a guardian, and for good: her account ends, and every node deletes all that is kept of her,
+   * records, profile, keyrings, grants and messages. The ledger keeps pseudonyms, links and hashes.
+   */
+  async erasePerson(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const { keys, submission } = this.#connection;
+    return equalBytes(patient, keys.id)
+      ? await submission.submitLast('person.erase', { patient }, options)
+      : await submission.submit('person.erase', { patient }, options);
+  }
+}

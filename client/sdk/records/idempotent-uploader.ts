@@ -1,0 +1,96 @@
+import { recordIdOf, RECORD_NONCE_BYTES, sha256, toHex, utf8 } from '#crypto';
+import { faultBound } from '#consensus';
+import { readRecord, stateKeys } from '#consensus/ledger';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { Uploader } from './seal-and-upload.ts';
+import type { QueuedRecord, UploadedRecord, UploadInit } from './seal-and-upload.ts';
+
+/** The oldest are forgotten first. */
+const REMEMBERED_MAX = 10_000;
+
+interface Addressed {
+  record: QueuedRecord;
+  /** Names the content; undefined when the caller answers for sending it once. */
+  readonly key: string | undefined;
+  /** Its id when it was sent before, and no answer came. */
+  readonly doubtful: Uint8Array | undefined;
+}
+
+/**
+ * Uploads, and remembers what got no answer: whoever sends the same again means the same record. It gets the nonce that it
+ * had, and is not written a second time when the ledger has it.
+ */
+export class AnsweredUploader {
+  readonly #connection: Connection;
+  readonly #uploader: Uploader;
+  readonly #nonces = new Map<string, Uint8Array>();
+
+  constructor(connection: Connection, keyrings: Keyrings) {
+    this.#connection = connection;
+    this.#uploader = new Uploader(connection, keyrings);
+  }
+
+  /** See `Uploader.upload`. */
+  async upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
+    const all = this.#addressed(init);
+    const there = await this.#anchored(all, options);
+    const left = all.filter((one) => !there.has(one)).map(({ record }) => record);
+    for (const one of there.values()) init.onUploaded?.(one);
+    const fresh = left.length === 0 ? [] : await this.#uploader.upload({ ...init, records: left }, options);
+    for (const { key } of all) if (key !== undefined) this.#nonces.delete(key);
+    const next = fresh.values();
+    return all.flatMap((one) => there.get(one) ?? next.next().value ?? []);
+  }
+
+  #addressed({ patient, records }: UploadInit): Addressed[] {
+    const { backend, keys } = this.#connection;
+    const seen = new Map<string, number>();
+    return records.map((record) => {
+      const { resource, category, month, nonce, amends } = record;
+      if (nonce !== undefined || amends !== undefined || !(resource instanceof Uint8Array))
+        return { record, key: undefined, doubtful: undefined };
+      const content = `${toHex(patient)}/${category}/${month}/${toHex(sha256(resource))}`;
+      // The same twice in one call is two records.
+      const time = seen.get(content) ?? 0;
+      seen.set(content, time + 1);
+      const key = toHex(sha256(utf8(`${content}/${time}`)));
+      const known = this.#nonces.get(key);
+      const own = known ?? backend.random(RECORD_NONCE_BYTES);
+      this.#remember(key, own);
+      const doubtful = known && recordIdOf(patient, keys.id, known);
+      return { record: { ...record, nonce: own }, key, doubtful };
+    });
+  }
+
+  #remember(key: string, nonce: Uint8Array): void {
+    this.#nonces.set(key, nonce);
+    const [oldest] = this.#nonces.keys();
+    if (this.#nonces.size > REMEMBERED_MAX && oldest !== undefined) this.#nonces.delete(oldest);
+  }
+
+  async #anchored(all: readonly Addressed[], options: CallOptions): Promise<Map<Addressed, UploadedRecord>> {
+    const doubtful = all.filter((one) => one.doubtful !== undefined);
+    if (doubtful.length === 0) return new Map();
+    const { state, genesis } = this.#connection;
+    const ids = doubtful.flatMap((one) => one.doubtful ?? []);
+    const { get } = await state.read(ids.map(stateKeys.record), options);
+    // The ledger takes no anchor with fewer.
+    const holders = faultBound(genesis.institutions.length) + 1;
+    return new Map(
+      doubtful.flatMap((one, i) => {
+        const recordId = ids[i];
+        const entry = recordId && readRecord(get, recordId);
+        if (recordId === undefined || entry === undefined) return [];
+        // Erased since: who sends it now wants it anew.
+        if (entry.erasedHeight !== null) {
+          one.record = { ...one.record, nonce: this.#connection.backend.random(RECORD_NONCE_BYTES) };
+          return [];
+        }
+        const { header, sequence, height } = entry;
+        return [[one, { recordId, header, sequence, height, holders }] as const];
+      }),
+    );
+  }
+}

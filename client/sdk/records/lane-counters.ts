@@ -1,0 +1,162 @@
+import { keywordKey, normaliseKeyword, searchTag, toHex } from '#crypto';
+import type { WriterKit } from '#crypto';
+import { readIndex, readRecord, stateKeys } from '#consensus/ledger';
+import type { ReplacedRecord } from '#consensus/ledger';
+import { STATE_KEYS_MAX } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { checkAborted } from '../transport/call-options.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { isWithoutLog, logsOf } from '../search/record-log.ts';
+import type { LaneLog } from '../search/lane-log.ts';
+import { LISTED } from '../search/tag-match.ts';
+import { noteTried, placesToTry, untriedRow } from '../search/length-probe.ts';
+import type { Row } from '../search/length-probe.ts';
+
+/** Probes of one counter in one round: two rounds find a counter below 8 and four one below 2,000. */
+const PROBES_MAX = 8;
+
+/** A counter that is being found. */
+interface Hunt extends Row {
+  readonly name: string;
+  readonly key: Uint8Array;
+}
+
+export interface WantedPlaces {
+  readonly kit: WriterKit;
+  readonly keywords: readonly string[];
+}
+
+/** What of this device's lane its next anchor has to name, see `AnchorBody`. */
+export async function provisionalOf(
+  connection: Connection,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<ReplacedRecord[]> {
+  const all = (): Promise<number> => Promise.resolve(Number.POSITIVE_INFINITY);
+  const { records, provisionalFrom } = await logsOf(connection).own(patient, options, all);
+  if (provisionalFrom === null) return [];
+  return records.slice(provisionalFrom).flatMap(({ id, tag }) => (tag ? [{ record: id, tag }] : []));
+}
+
+const nameOf = (kit: WriterKit, keyword: string): string =>
+  `${toHex(kit.ixLane)}:${normaliseKeyword(keyword)}`;
+
+/**
+ * The next free place of every (compartment, keyword) in this writer's own lanes: counted in what she anchored, so that no
+ * node hears of a keyword, and here from then on.
+ *
+ * As long as the index has every word, a client without a log asks: by galloping and then narrowing over proven index reads.
+ * Lanes have no gaps and are ours alone, so the search is over a row of taken places followed by free ones.
+ */
+export class LaneCounters {
+  readonly #connection: Connection;
+  readonly #next = new Map<string, number>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /**
+   * Finds every counter that is not known yet; afterwards `peek` answers for all of them. `isIndexed`: the index has every
+   * word of this writer. `end`: what is there from this sequence on is about to be replaced.
+   */
+  async discover(
+    patient: Uint8Array,
+    {
+      wanted,
+      isIndexed,
+      end,
+    }: { wanted: readonly WantedPlaces[]; isIndexed: boolean; end?: number | undefined },
+    options: CallOptions,
+  ): Promise<void> {
+    const hunts = new Map<string, Hunt>();
+    for (const { kit, keywords } of wanted) {
+      for (const keyword of keywords) {
+        const name = nameOf(kit, keyword);
+        if (this.#next.has(name) || hunts.has(name)) continue;
+        hunts.set(name, { name, key: keywordKey(kit.ixLane, keyword), ...untriedRow() });
+      }
+    }
+    if (hunts.size === 0) return;
+    const lane = await this.#lane(patient, { wanted, isIndexed }, options);
+    for (const { name, key } of lane ? hunts.values() : [])
+      this.#next.set(name, lane?.placesOf(key, end) ?? 0);
+    let open = lane ? [] : [...hunts.values()];
+    while (open.length > 0) {
+      checkAborted(options);
+      await this.#round(patient, open, options);
+      for (const { name, low, high } of open) if (low === high) this.#next.set(name, low);
+      open = open.filter(({ low, high }) => low < high);
+    }
+  }
+
+  async #lane(
+    patient: Uint8Array,
+    { wanted, isIndexed }: { wanted: readonly WantedPlaces[]; isIndexed: boolean },
+    options: CallOptions,
+  ): Promise<LaneLog | undefined> {
+    if (isIndexed && this.#connection.matching === 'questions') return undefined;
+    try {
+      const firstOf = (): Promise<number> => this.#firstOf(patient, wanted, options);
+      return await logsOf(this.#connection).own(patient, options, firstOf);
+    } catch (error) {
+      if (isIndexed && isWithoutLog(error)) return undefined;
+      throw error;
+    }
+  }
+
+  /**
+   * The sequence of the first record in these compartments that has what is wanted: the index has it, by what lists it or,
+   * of what nothing lists, by its words.
+   */
+  async #firstOf(
+    patient: Uint8Array,
+    wanted: readonly WantedPlaces[],
+    options: CallOptions,
+  ): Promise<number> {
+    const { keys, state } = this.#connection;
+    const rows = new Map(
+      wanted.flatMap(({ kit, keywords }) =>
+        [LISTED, ...keywords].map((keyword) => [nameOf(kit, keyword), keywordKey(kit.ixLane, keyword)]),
+      ),
+    );
+    const tags = [...rows.values()].map((key) => searchTag(key, 0));
+    const index = await state.read(
+      tags.map((tag) => stateKeys.index(patient, keys.id, tag)),
+      options,
+    );
+    const ids = tags.flatMap((tag) => readIndex(index.get, patient, keys.id, tag) ?? []);
+    const records = await state.read(ids.map(stateKeys.record), options);
+    const sequences = ids.flatMap((id) => readRecord(records.get, id)?.sequence ?? []);
+    return Math.min(Number.POSITIVE_INFINITY, ...sequences);
+  }
+
+  /** The next place; `discover` must have run for it. */
+  peek(kit: WriterKit, keyword: string): number {
+    return this.#next.get(nameOf(kit, keyword)) ?? 0;
+  }
+
+  /** After a commit: `n` and everything below it is taken. */
+  take(kit: WriterKit, keyword: string, n: number): void {
+    this.#next.set(nameOf(kit, keyword), n + 1);
+  }
+
+  /** Forgets everything: another process of the same writer has moved the lanes. */
+  forget(): void {
+    this.#next.clear();
+  }
+
+  async #round(patient: Uint8Array, hunts: readonly Hunt[], options: CallOptions): Promise<void> {
+    const { keys, state } = this.#connection;
+    const probesMax = Math.max(1, Math.min(PROBES_MAX, Math.floor(STATE_KEYS_MAX / hunts.length)));
+    const probes = hunts.flatMap((hunt) =>
+      placesToTry(hunt, probesMax).map((n) => ({ hunt, n, tag: searchTag(hunt.key, n) })),
+    );
+    const proven = await state.read(
+      probes.map(({ tag }) => stateKeys.index(patient, keys.id, tag)),
+      options,
+    );
+    for (const { hunt, n, tag } of probes)
+      noteTried(hunt, n, readIndex(proven.get, patient, keys.id, tag) !== undefined);
+  }
+}

@@ -1,0 +1,75 @@
+import { decodeRecordHeader, recordIdOf, slotFor, utf8 } from '#crypto';
+import { readPerson, readRecord, stateKeys } from '#consensus/ledger';
+import type { RecordEntry } from '#consensus/ledger';
+import { PERIOD_ALL } from '#client/clinical';
+import type { Connection } from '../connection.ts';
+import { contentNonceOf } from './content-nonce.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Hit } from '../search/search.ts';
+import { placesIn } from '../search/search-compartments.ts';
+import { hitOf } from '../search/remote-search.ts';
+import type { SearchSeed } from '../search/tag-match.ts';
+
+/** Each erased one has used up a nonce. */
+const NONCES_TRIED = 4;
+const VERSIONS_MAX = 16;
+
+export interface RecordName {
+  readonly patient: Uint8Array;
+  readonly category: string;
+  /** Chosen by the software that writes the record and looks for it. */
+  readonly name: string;
+}
+
+export interface NamedRecord {
+  /** The newest version. */
+  readonly hit?: Hit;
+  /** For the patient's client, which writes it, in `PERIOD_ALL`. */
+  readonly nonce: Uint8Array;
+}
+
+/**
+ * The record of the patient's own that has this name: its nonce is a PRF of the name under the first key of the category, as
+ * that of an import is one of its bytes. So whoever has her keys knows its id, and the state says what became of it: of a
+ * long life no log is read. A node sees the id, as it does when the record is opened.
+ * @param seeds of the category, the newest first
+ */
+export async function findNamed(
+  connection: Connection,
+  seeds: readonly SearchSeed[],
+  { patient, name }: RecordName,
+  options: CallOptions,
+): Promise<NamedRecord> {
+  const { backend, state } = connection;
+  const places = placesIn(seeds, [PERIOD_ALL]);
+  const first = places.at(-1);
+  if (first === undefined) return { nonce: backend.random(32) };
+  const nonces = Array.from({ length: NONCES_TRIED }, (_, i) => contentNonceOf(first, utf8(name), i));
+  const ids = nonces.map((nonce) => recordIdOf(patient, patient, nonce));
+  const { get } = await state.read([...ids.map(stateKeys.record), stateKeys.person(patient)], options);
+  // Of a patient who was erased the ledger keeps the index.
+  const isErased = readPerson(get, patient)?.status === 'revoked';
+  const written = isErased ? [] : ids.map((id) => readRecord(get, id));
+  // The one that was written last counts: those before it were erased.
+  const last = written.findLastIndex((one) => one !== undefined);
+  const nonce = nonces[last + 1] ?? backend.random(32);
+  const record = await newestOf(connection, written[last], options);
+  if (record === undefined) return { nonce };
+  const header = decodeRecordHeader(await connection.blocks.get(record.header, options));
+  const place = places.find((one) => slotFor(header, one) >= 0);
+  return place === undefined ? { nonce } : { nonce, hit: hitOf(record, place.name) };
+}
+
+/** Undefined when it was erased, or has more versions than anybody makes of one. */
+async function newestOf(
+  { state }: Connection,
+  first: RecordEntry | undefined,
+  options: CallOptions,
+): Promise<RecordEntry | undefined> {
+  let record = first;
+  for (let i = 0; i < VERSIONS_MAX && record?.amendedBy; i += 1) {
+    const id = record.amendedBy;
+    record = readRecord((await state.read([stateKeys.record(id)], options)).get, id);
+  }
+  return record?.amendedBy === null && record.erasedHeight === null ? record : undefined;
+}

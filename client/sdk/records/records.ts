@@ -1,0 +1,367 @@
+import { equalBytes, toHex } from '#crypto';
+import { unanchored, uploadedOnce } from './deduplicate.ts';
+import type { UnanchoredInit } from './deduplicate.ts';
+import type { OpeningKey } from '#crypto';
+import type { RecordEntry, ReportAction } from '#consensus/ledger';
+import { readKitSince, readRecord, REPORT_RECORDS_MAX, stateKeys } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import { mapConcurrently } from '../transport/concurrency.ts';
+import type { Connection } from '../connection.ts';
+import { checkAborted } from '../transport/call-options.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { keyringKeys } from '../keyring/loader.ts';
+import { AccessReports, reportsAbout } from '../audit/access-reports.ts';
+import type { ReportedRecord } from '../audit/access-reports.ts';
+import { findNamed } from './named-record.ts';
+import type { NamedRecord, RecordName } from './named-record.ts';
+import { openContent, unlessErased, verifiedHeaders } from './open-record.ts';
+import type { AnchoredHeader, OpenedRecord } from './open-record.ts';
+import { search } from '../search/search.ts';
+import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
+import { isWrittenSince, withGap } from '../search/search-gaps.ts';
+import { placesIn, seedsOf } from '../search/search-compartments.ts';
+import type { SearchSeed } from '../search/tag-match.ts';
+import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './seal-and-upload.ts';
+import { watchedSchema } from '#node/api';
+import { laneKeysOf, writersIn } from '../search/record-log.ts';
+
+/** Which of one patient's records to search: what the patient or a custodian asks for. */
+export interface Selection {
+  readonly patient: Uint8Array;
+  readonly categories: readonly string[];
+  /** `YYYY-MM` and `all`; `monthsBetween` of #node/records makes a range. */
+  readonly months: readonly string[];
+}
+
+/** Records of the patients whose seeds this person holds: her own, or as their doctor in charge. */
+export class Records {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+  readonly #uploader: Pick<Uploader, 'upload'>;
+  readonly #reports: AccessReports;
+
+  constructor(connection: Connection, keyrings: Keyrings, uploader: Pick<Uploader, 'upload'>) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+    this.#uploader = uploader;
+    this.#reports = new AccessReports(connection);
+  }
+
+  /**
+   * Seals, stores and anchors. A patient's first record of a new category starts its first generation, which is
+   * sealed to her custodians before anything is written into it.
+   *
+   * Where emergency access is on, it also updates the emergency summary; see `CallOptions.summary`.
+   *
+   * What got no answer and is sent again by this client, byte for byte, is there once.
+   */
+  async upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
+    const mine = await this.#keyrings.loadToSeal(init.patient, options);
+    if (equalBytes(init.patient, this.#connection.keys.id)) {
+      const names = init.records.flatMap(({ category, labels = [] }) => [category, ...labels]);
+      this.#keyrings.ensureSeeds(init.patient, [...new Set(names)]);
+    }
+    if (!mine.isPublished) await this.#keyrings.publish(init.patient, { renewed: false }, options);
+    return await this.#uploader.upload(init, options);
+  }
+
+  /**
+   * Which of these record ids are anchored, from the proven state; undefined where it is proven absent. An id belongs to
+   * one writer and patient (`recordIdOf`), so under it lies what that writer anchored.
+   */
+  async anchored(
+    recordIds: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<
+    (Pick<RecordEntry, 'header' | 'height' | 'sequence' | 'patient' | 'erasedHeight'> | undefined)[]
+  > {
+    const proven = await this.#connection.state.read(recordIds.map(stateKeys.record), options);
+    return recordIds.map((id) => readRecord(proven.get, id));
+  }
+
+  /** Whether this client has what it takes to write into a category in each of these months. */
+  async canWrite(
+    patient: Uint8Array,
+    { category, months }: { readonly category: string; readonly months: readonly string[] },
+    options: CallOptions = {},
+  ): Promise<boolean> {
+    await this.#keyrings.load(patient, options);
+    try {
+      for (const month of months) this.#keyrings.kit(patient, category, month);
+      return true;
+    } catch (error) {
+      if (error instanceof ClientError && error.code === 'no-access') return false;
+      throw error;
+    }
+  }
+
+  /**
+   * Leaves out what this patient has byte for byte already: by proof of the ledger what this person anchored, and after
+   * a look at it what others did. What is left has its content's nonce, so that one writer cannot anchor it twice. For
+   * imports: needs the patient's seeds, so a device cannot.
+   * @throws ClientError `no-access`
+   */
+  async withoutAnchored(
+    init: UnanchoredInit,
+    options: CallOptions = {},
+  ): Promise<{ fresh: UploadRecord[]; anchored: number }> {
+    const { patient, records } = init;
+    await this.#keyrings.load(patient, options);
+    if (equalBytes(patient, this.#connection.keys.id))
+      this.#keyrings.ensureSeeds(patient, [...new Set(records.map(({ category }) => category))]);
+    const { opened, ...left } = await unanchored(this.#connection, this.#keyrings, init, options);
+    await this.#reports.opened(opened, options);
+    return left;
+  }
+
+  /**
+   * Uploads what this patient does not have yet, as `withoutAnchored` says, also when another import of the same writer
+   * runs beside this one or an earlier call was given up with its answer under way: nothing is anchored twice.
+   * @throws ClientError as `upload` does. What was anchored before stays anchored.
+   */
+  async uploadOnce(
+    init: UnanchoredInit,
+    options: CallOptions = {},
+  ): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
+    return await uploadedOnce(this, init, options);
+  }
+
+  /**
+   * Proven search in all generations that this person holds, see `search`. Without months: of a whole life.
+   * @throws ClientError `no-access` for another's record; in her own, a category that has no keys yet is an empty one
+   */
+  async search(
+    init: Omit<Selection, 'months'> & {
+      months?: readonly string[];
+    } & Pick<SearchInit, 'keywords' | 'anyOf' | 'isByPeople' | 'limit' | 'sinceMs' | 'isFirstLook'>,
+    options: CallOptions = {},
+  ): Promise<SearchResult> {
+    const { categories, months, ...wanted } = init;
+    const { patient } = wanted;
+    const keyring = await this.#keyrings.load(patient, options);
+    const held = (names: readonly string[]): SearchSeed[] =>
+      seedsOf(keyring, names, this.#keyrings.kitSerial(patient));
+    if (held(categories).length === 0 && equalBytes(patient, this.#connection.keys.id))
+      this.#keyrings.ensureSeeds(patient, categories);
+    const seeds = held(categories);
+    if (seeds.length === 0 || months?.length === 0) throw new ClientError('no-access', { what: 'no seed' });
+    const all = keyring.seeds.map(({ category }) => category);
+    const where = months === undefined ? { seeds } : { compartments: placesIn(seeds, months) };
+    const searched = await search(this.#connection, { ...wanted, ...where, held: held(all) }, options);
+    const found = (await this.#isBehind(patient, options)) ? withGap(searched, 'keys-missing') : searched;
+    if (options.reports !== 'openings') await this.#reports.searched(patient, options);
+    return found;
+  }
+
+  /** Whether records were written in a generation that this person was not given. */
+  async #isBehind(patient: Uint8Array, options: CallOptions): Promise<boolean> {
+    const { serial, ledgerSerial } = this.#keyrings.status(patient);
+    if (serial >= ledgerSerial) return false;
+    const { get } = await this.#connection.state.read([stateKeys.kitSince(patient, serial + 1)], options);
+    return await isWrittenSince(
+      this.#connection,
+      patient,
+      readKitSince(get, patient, serial + 1) ?? 0,
+      options,
+    );
+  }
+
+  /** Prefetches, in a few requests, the state that reading these patients' records needs; see `CallOptions.known`. */
+  async lookAhead(
+    patients: readonly Uint8Array[],
+    options: CallOptions & Required<Pick<CallOptions, 'known'>>,
+  ): Promise<void> {
+    const { keys, state } = this.#connection;
+    const about = patients.flatMap((patient) => [
+      ...keyringKeys(patient, keys.id),
+      stateKeys.person(patient),
+      stateKeys.keyHistory(patient),
+      stateKeys.writers(patient),
+      stateKeys.auditCount(patient),
+    ]);
+    const { get } = await state.read(about, options);
+    const lanes = patients.flatMap((patient) =>
+      writersIn(get, patient).flatMap((writer) => laneKeysOf(patient, writer)),
+    );
+    await state.read(lanes, options);
+  }
+
+  /** See `findNamed`: one record by its name, also of a life whose log would take long. */
+  async named(name: RecordName, options: CallOptions = {}): Promise<NamedRecord> {
+    const { patient, category } = name;
+    const keyring = await this.#keyrings.load(patient, options);
+    if (equalBytes(patient, this.#connection.keys.id)) this.#keyrings.ensureSeeds(patient, [category]);
+    const seeds = seedsOf(keyring, [category], this.#keyrings.kitSerial(patient));
+    return await findNamed(this.#connection, seeds, name, options);
+  }
+
+  /**
+   * Seals records that are there already once more, with a label: each becomes a new version, signed by who labels
+   * it, and the version before stays where it was.
+   * @throws ClientError `no-access`, `input-invalid`, `refused` (`previous-amended`: there is a newer version).
+   */
+  async label(
+    hits: readonly Hit[],
+    labels: readonly string[],
+    options: CallOptions = {},
+  ): Promise<UploadedRecord[]> {
+    const opened = await this.openAll(hits, options);
+    const uploaded: UploadedRecord[] = [];
+    for (const group of Map.groupBy(opened, ({ hit }) => toHex(hit.patient)).values()) {
+      const [first] = group;
+      if (!first) continue;
+      const records = group.map(({ hit, resource, mediaType, keywords }) => ({
+        resource,
+        mediaType,
+        category: hit.compartment.category,
+        month: hit.compartment.period,
+        keywords: keywords.map(({ keyword }) => keyword),
+        labels,
+        amends: { recordId: hit.recordId, header: hit.header },
+      }));
+      uploaded.push(...(await this.upload({ patient: first.hit.patient, records }, options)));
+    }
+    return uploaded;
+  }
+
+  /** Opens one hit; see `openAll`. */
+  async open(hit: Hit, options: CallOptions = {}): Promise<OpenedRecord> {
+    const [opened] = await this.openAll([hit], options);
+    if (!opened) throw new ClientError('not-found', { what: 'erased record', id: toHex(hit.recordId) });
+    return opened;
+  }
+
+  /**
+   * What `read` makes of records of somebody else, which the device keeps for later visits, sealed beside the keyrings. They are
+   * reported when they are opened for it: with hundreds of patients, each visit would fill their lists else.
+   */
+  async digest(
+    hits: readonly Hit[],
+    read: (records: readonly OpenedRecord[]) => Promise<Uint8Array>,
+    options: CallOptions = {},
+  ): Promise<Uint8Array> {
+    const keeper = hits.length === 0 ? undefined : await this.#connection.keptKeyrings?.();
+    const name = `digest/${hits.map(({ header }) => header.toString()).join('/')}`;
+    const kept = await keeper?.get(name);
+    if (kept !== undefined) return kept;
+    const made = await read(await this.openAll(hits, options));
+    void keeper?.keep(name, made);
+    return made;
+  }
+
+  /**
+   * Opens hits with the seeds held; those that were erased are left out. Somebody else's records are returned only once
+   * their audit line is committed, or queued in `ConnectionInit.reportStore`.
+   * @throws ClientError `no-access`, `proof-invalid`, `record-invalid`, and whatever keeps the line from being written
+   */
+  async openAll(hits: readonly Hit[], options: CallOptions = {}): Promise<OpenedRecord[]> {
+    const { anchored, open } = await this.#anchored(hits, options);
+    let done = 0;
+    const opened = await mapConcurrently(anchored, async (one) => {
+      const record = await open(one);
+      done += 1;
+      options.onProgress?.({ what: 'opened', done, total: anchored.length });
+      return record;
+    });
+    await this.#reports.opened(
+      anchored.map(({ hit }) => hit),
+      options,
+    );
+    return opened.filter((one) => one !== undefined);
+  }
+
+  /**
+   * As `openAll`, one after the other, for records too large to be held together: the next is fetched when it is asked
+   * for. Each audit line names the next 64 records before the first of them is opened, even if the caller stops early.
+   */
+  async *openEach(hits: readonly Hit[], options: CallOptions = {}): AsyncGenerator<OpenedRecord> {
+    const { anchored, open } = await this.#anchored(hits, options);
+    for (let at = 0; at < anchored.length; at += REPORT_RECORDS_MAX) {
+      const part = anchored.slice(at, at + REPORT_RECORDS_MAX);
+      await this.#reports.opened(
+        part.map(({ hit }) => hit),
+        options,
+      );
+      for (const one of part) {
+        const record = await open(one);
+        if (record !== undefined) yield record;
+      }
+    }
+  }
+
+  /**
+   * For a program that keeps opened records in memory: await this before showing or handing out any of them again. Records
+   * whose last audit line is over an hour old get a new one.
+   * @throws ClientError as `openAll` does
+   */
+  async reopened(records: readonly ReportedRecord[], options: CallOptions = {}): Promise<void> {
+    await this.#reports.reopened(records, options);
+  }
+
+  /** The proven headers of hits, and what opens one of them. */
+  async #anchored(hits: readonly Hit[], options: CallOptions) {
+    const keys = new Map(hits.map((hit) => [hit, this.#keyOf(hit)]));
+    const anchored = await verifiedHeaders(this.#connection, hits, options, (hit) => keys.get(hit));
+    const open = async ({ hit, header, opened }: AnchoredHeader): Promise<OpenedRecord | undefined> => {
+      checkAborted(options);
+      const key = opened ?? keys.get(hit);
+      if (!key) throw new ClientError('no-access', { what: 'no seed' });
+      const content = await unlessErased(this.#connection, hit, options, () =>
+        openContent(this.#connection, header, key, options),
+      );
+      return content && { ...content, hit };
+    };
+    return { anchored, open };
+  }
+
+  #keyOf({ patient, compartment: name }: Hit): OpeningKey {
+    const compartment = this.#keyrings.compartment(patient, name);
+    if (!compartment) throw new ClientError('no-access', { what: 'no seed' });
+    return { kind: 'owner', compartment };
+  }
+
+  /** Audit lines that wait in `ConnectionInit.reportStore`, in number of records; a search counts as one. */
+  async pendingReports(): Promise<number> {
+    return await this.#reports.queue.size();
+  }
+
+  /**
+   * For a device: whether somebody looks at the record of its patient, as its node says, after waiting a while for that. Who
+   * searches it, or reads it with a line in the patient's list, does.
+   */
+  async isWatched(options: CallOptions = {}): Promise<boolean> {
+    const request = { method: 'GET', path: '/watched' } as const;
+    return (await this.#connection.api.json(request, watchedSchema, options)).watched;
+  }
+
+  /** Commits audit lines that say what is done with a patient's records, one for every 64. They are never queued. */
+  async report(
+    patient: Uint8Array,
+    records: readonly Uint8Array[],
+    action: ReportAction,
+    options: CallOptions = {},
+  ): Promise<void> {
+    await this.#reports.commit(reportsAbout(patient, records, action), options);
+  }
+
+  /**
+   * Sends the audit lines that wait in `ConnectionInit.reportStore`, including those of earlier runs.
+   * @throws ClientError when a line is not committed; it stays in the store
+   */
+  async flushReports(options: CallOptions = {}): Promise<void> {
+    await this.#reports.queue.flush(options);
+  }
+
+  /**
+   * Says that something of a patient's record went to a printer: these records, or pages that show several when none
+   * is named. Nothing for one's own record. With a `reportStore` the line is stored first, and waits there if need be.
+   */
+  async printed(
+    patient: Uint8Array,
+    records: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<void> {
+    await this.#reports.printed(patient, records, options);
+  }
+}

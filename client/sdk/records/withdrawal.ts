@@ -1,0 +1,103 @@
+import { equalBytes, toHex } from '#crypto';
+import {
+  CATEGORIES,
+  isWithdrawnBy,
+  keywordsOf,
+  parseResource,
+  struckCopyOf,
+  withdrawnIn,
+} from '#client/clinical';
+import type { ImportItem, Resource } from '#client/clinical';
+import type { PhrClient } from '../client.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { OpenedRecord } from './open-record.ts';
+import type { UploadedRecord, UploadRecord } from './seal-and-upload.ts';
+
+/**
+ * Takes back what earlier imports stored of these items: what their source deleted or marked as entered in error. Each
+ * record gets a new version in its own place, so that everybody who may read the one reads the other.
+ * @returns the ids of the new versions, for `restore`
+ * @throws ClientError
+ */
+export async function withdraw(
+  client: Pick<PhrClient, 'keys' | 'records'>,
+  patient: Uint8Array,
+  items: readonly ImportItem[],
+  options: CallOptions = {},
+): Promise<Uint8Array[]> {
+  const withdrawn = Map.groupBy(
+    items.flatMap((item) => withdrawnIn(item) ?? []),
+    ({ resourceType }) => resourceType,
+  );
+  const author = toHex(client.keys.id);
+  const records: UploadRecord[] = [];
+  for (const [type, group] of withdrawn) {
+    const init = { patient, categories: CATEGORIES, keywords: [`type:${type}`] };
+    const { hits } = await client.records.search(init, options);
+    const current = hits.filter(({ amendedBy }) => amendedBy === null);
+    for await (const opened of client.records.openEach(current, options)) {
+      const stored = resourceIn(opened);
+      const by = stored && group.find((one) => isWithdrawnBy(stored, one));
+      if (stored && by) records.push(versionOf(opened, struckCopyOf(stored, by), author));
+    }
+  }
+  if (records.length === 0) return [];
+  const uploaded = await client.records.upload({ patient, records }, options);
+  return uploaded.map(({ recordId }) => recordId);
+}
+
+/**
+ * Brings back what `withdraw` took back: each record as it stood before, as the newest version. Where somebody wrote
+ * another version since then, that one stays. What `withdraw` wrote can be erased afterwards.
+ * @param versions what `withdraw` returned
+ * @returns those that were brought back
+ * @throws ClientError
+ */
+export async function restore(
+  client: Pick<PhrClient, 'keys' | 'records'>,
+  patient: Uint8Array,
+  versions: readonly Uint8Array[],
+  options: CallOptions = {},
+): Promise<readonly UploadedRecord[]> {
+  if (versions.length === 0) return [];
+  const { hits } = await client.records.search({ patient, categories: CATEGORIES, keywords: '*' }, options);
+  const author = toHex(client.keys.id);
+  const records: UploadRecord[] = [];
+  const struck = hits.filter(
+    ({ recordId, amendedBy }) => amendedBy === null && versions.some((id) => equalBytes(id, recordId)),
+  );
+  const before = hits.filter(({ recordId }) =>
+    struck.some(({ previous }) => previous !== null && equalBytes(previous, recordId)),
+  );
+  for await (const opened of client.records.openEach(before, options)) {
+    const stored = resourceIn(opened);
+    const by = struck.find(({ previous }) => previous !== null && equalBytes(previous, opened.hit.recordId));
+    if (stored && by) records.push({ ...versionOf({ hit: by }, stored, author), resource: opened.resource });
+  }
+  return records.length === 0 ? [] : await client.records.upload({ patient, records }, options);
+}
+
+/** A version in the place of this one. */
+export function versionOf(
+  { hit }: Pick<OpenedRecord, 'hit'>,
+  resource: Resource,
+  author: string,
+): UploadRecord {
+  const { category, period: month } = hit.compartment;
+  return {
+    resource: new TextEncoder().encode(JSON.stringify(resource)),
+    category,
+    month,
+    keywords: keywordsOf(resource, { category, month, author }),
+    amends: { recordId: hit.recordId, header: hit.header },
+  };
+}
+
+function resourceIn({ resource }: OpenedRecord): Resource | undefined {
+  try {
+    return parseResource(resource);
+  } catch {
+    // Of whatever writer: what cannot be read is no version of anything.
+    return undefined;
+  }
+}

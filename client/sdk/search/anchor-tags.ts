@@ -1,0 +1,107 @@
+import { equalBytes, recordIdOf, toHex } from '#crypto';
+import { wordsOf } from '#crypto/words';
+import type { DecodedTransaction, RecordEntry } from '#consensus/ledger';
+import { LOG_STRETCHES_MAX } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { checkAborted } from '../transport/call-options.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { gatherCommitted } from '../ledger/inclusion-proof.ts';
+import type { CommittedTransaction } from '#node/api';
+import { demand } from '#node/api';
+import { anchorsOf, certified } from './fetch-anchors.ts';
+import type { Heads } from './fetch-anchors.ts';
+import type { LaneStretch } from './lane-log.ts';
+import { isWithoutLog } from './record-log.ts';
+import { TagTable } from '#node/api';
+
+interface Lane {
+  readonly tags: TagTable;
+  /** By sequence. */
+  readonly ids: Map<number, Uint8Array>;
+}
+
+/**
+ * The tags of some records, out of their anchors: for who takes those of a few compartments, not the log of a life. A node
+ * sees which records these are, and no word.
+ */
+export class AnchoredWords {
+  readonly #lanes = new Map<string, Lane>();
+
+  /** The record of this writer that has the tag. */
+  find(writer: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
+    const lane = this.#lanes.get(toHex(writer));
+    return lane?.ids.get(lane.tags.find(wordsOf(tag), 0));
+  }
+
+  /** Takes the anchors of all these records: none can be left out. @throws ClientError `proof-invalid` */
+  async take(
+    connection: Connection,
+    patient: Uint8Array,
+    records: readonly RecordEntry[],
+    options: CallOptions,
+  ): Promise<void> {
+    const missing = new Map(records.map((record) => [toHex(record.id), record]));
+    const heads: Heads = new Map();
+    while (missing.size > 0) {
+      checkAborted(options);
+      const wanted = [...missing.values()];
+      for (const anchor of await someOf(connection, patient, wanted, options)) {
+        const { transaction } = await certified(connection, anchor, heads, options);
+        demand(transaction.kind === 'record.anchor', 'no anchor');
+        const { sender, body } = transaction;
+        for (const { nonce, sequence, tags } of body.records) {
+          const id = recordIdOf(body.patient, sender, nonce);
+          if (missing.delete(toHex(id))) this.#add(sender, { id, sequence, tags });
+        }
+      }
+      demand(missing.size < wanted.length, 'an anchor is missing');
+    }
+  }
+
+  #add(
+    writer: Uint8Array,
+    { id, sequence, tags }: { id: Uint8Array; sequence: number; tags: readonly Uint8Array[] },
+  ): void {
+    const lane = this.#lanes.get(toHex(writer)) ?? { tags: new TagTable(), ids: new Map() };
+    this.#lanes.set(toHex(writer), lane);
+    lane.ids.set(sequence, id);
+    for (const tag of tags) lane.tags.add(wordsOf(tag), 0, sequence);
+  }
+}
+
+/** Anchors of some of these records; of a node that has no log yet that of one, out of its block. */
+async function someOf(
+  connection: Connection,
+  patient: Uint8Array,
+  records: readonly RecordEntry[],
+  options: CallOptions,
+): Promise<readonly CommittedTransaction[]> {
+  try {
+    const stretches = stretchesOf(records).slice(0, LOG_STRETCHES_MAX);
+    return await anchorsOf(connection, patient, stretches, options);
+  } catch (error) {
+    const [first] = records;
+    if (first === undefined || !isWithoutLog(error)) throw error;
+    const { height, writer, sequence } = first;
+    const isIt = ({ transaction: { kind, sender, body } }: DecodedTransaction): boolean =>
+      kind === 'record.anchor' &&
+      equalBytes(sender, writer) &&
+      equalBytes(body.patient, patient) &&
+      body.records.some((one) => one.sequence === sequence);
+    return [await gatherCommitted(connection, height, isIt, options)];
+  }
+}
+
+/** Places of records, those that follow each other together. */
+function stretchesOf(records: readonly RecordEntry[]): LaneStretch[] {
+  const lanes = Map.groupBy(records, ({ writer }) => toHex(writer));
+  return [...lanes.values()].flatMap((lane) => {
+    const stretches: { writer: Uint8Array; from: number; to: number }[] = [];
+    for (const { writer, sequence } of lane.toSorted((a, b) => a.sequence - b.sequence)) {
+      const last = stretches.at(-1);
+      if (last?.to === sequence) last.to += 1;
+      else stretches.push({ writer, from: sequence, to: sequence + 1 });
+    }
+    return stretches;
+  });
+}

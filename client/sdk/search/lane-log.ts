@@ -1,0 +1,167 @@
+import type { CID } from '#crypto';
+import { searchTagsOf, wordsOf } from '#crypto/words';
+import type { Provisional } from '#consensus/ledger';
+import { demand } from '#node/api';
+import { TagTable } from '#node/api';
+
+/** Of each writer at first, when only what is new is wanted, and when all is. */
+const RECENT_RECORDS = 16;
+const FIRST_RECORDS = 256;
+
+/** The records of a writer with these sequences, `to` left out. */
+export interface LaneStretch {
+  readonly writer: Uint8Array;
+  readonly from: number;
+  readonly to: number;
+}
+
+interface Stretch {
+  from: number;
+  to: number;
+}
+const lengthOf = ({ from, to }: Stretch): number => to - from;
+
+/** How much of each lane is wanted, from its end: what was anchored since then, and no more than so many records. */
+export interface Reach {
+  readonly sinceMs: number;
+  readonly records: number;
+  /** Nothing before this sequence. */
+  readonly from?: number;
+}
+
+export const WHOLE: Reach = { sinceMs: 0, records: Number.POSITIVE_INFINITY };
+
+/** A record as its anchor names it, and the block that holds the anchor. */
+export interface LogRecord {
+  readonly id: Uint8Array;
+  readonly header: CID;
+  readonly sequence: number;
+  readonly previous: Uint8Array | null;
+  readonly height: number;
+  readonly timeMs: number;
+  /** Of the patient's keyring, as the writer had it. */
+  readonly kitSerial: number;
+  /** Whether the anchor shows that the record is listed. Parts of files are not, and look like records with few words. */
+  readonly isSurelyListed: boolean;
+  /** By which the index has it, of what is provisional. */
+  readonly tag?: Uint8Array;
+}
+
+const NOTHING_PROVISIONAL: Provisional = { from: null, replaced: 0 };
+
+/** What one writer anchored for one patient. The ledger counts a lane, so that nothing of it can be left out. */
+export class LaneLog {
+  readonly writer: Uint8Array;
+  /** By sequence. */
+  readonly records: LogRecord[] = [];
+  #tags = new TagTable();
+  /** Stretches that are not here yet: anchors come to each from its end. */
+  #missing: Stretch[] = [];
+  /** Places of what was replaced: nothing is there, as the anchor behind each says. */
+  readonly #passedOver: Stretch[] = [];
+  #length = 0;
+  #provisional = NOTHING_PROVISIONAL;
+
+  constructor(writer: Uint8Array) {
+    this.writer = writer;
+  }
+
+  get length(): number {
+    return this.#length;
+  }
+
+  /** Of the records that are here. */
+  get tags(): TagTable {
+    return this.#tags;
+  }
+
+  /** As the ledger counts it now. */
+  growTo(length: number, provisional = NOTHING_PROVISIONAL): void {
+    const { from, replaced } = this.#provisional;
+    if (from !== null && replaced !== provisional.replaced) this.#drop(from);
+    this.#provisional = provisional;
+    if (length <= this.#length) return;
+    this.#missing.push({ from: this.#length, to: length });
+    this.#length = length;
+  }
+
+  /** What was provisional has been replaced: the places are asked for again. */
+  #drop(from: number): void {
+    this.records.length = Math.min(this.records.length, from);
+    this.#tags = this.#tags.before(from);
+    this.#missing = this.#missing.filter((one) => one.from < from);
+    for (const one of this.#missing) one.to = Math.min(one.to, from);
+    this.#length = from;
+  }
+
+  /** The first provisional record; null when there is none. */
+  get provisionalFrom(): number | null {
+    return this.#provisional.from;
+  }
+
+  /** How many of its places are known. */
+  get known(): number {
+    return this.#missing.reduce((left, one) => left - lengthOf(one), this.#length);
+  }
+
+  /** How many of its records are here. */
+  get size(): number {
+    return this.#passedOver.reduce((left, one) => left - lengthOf(one), this.known);
+  }
+
+  /** What to ask for next until everything within reach is here: the newest that is missing. */
+  missing({ sinceMs, records, from: first = 0 }: Reach): LaneStretch[] {
+    const newest = this.#missing.toSorted((a, b) => b.to - a.to)[0];
+    if (newest === undefined || newest.to <= first) return [];
+    const behind = this.#passedOver.find(({ from }) => from === newest.to)?.to ?? newest.to;
+    const here = this.#passedOver.reduce(
+      (left, one) => (one.from >= newest.to ? left - lengthOf(one) : left),
+      this.#length - newest.to,
+    );
+    if (this.#timeAt(behind) < sinceMs || here >= records) return [];
+    // Twice as many each time: how far back it is nobody knows, and who wants the newest waits for no long answer.
+    const count = Math.max(sinceMs === 0 ? FIRST_RECORDS : RECENT_RECORDS, this.#length - newest.to);
+    return [{ writer: this.writer, from: Math.max(newest.from, newest.to - count), to: newest.to }];
+  }
+
+  /** The first sequence of the records at the end that were anchored since then. */
+  since(sinceMs: number): number {
+    let first = this.#length;
+    for (;;) {
+      const before = this.#passedOver.find(({ to }) => to === first)?.from ?? first;
+      if (before === 0 || this.#timeAt(before - 1, 0) < sinceMs) return first;
+      first = before - 1;
+    }
+  }
+
+  #timeAt(sequence: number, otherwise = Number.POSITIVE_INFINITY): number {
+    return this.records[sequence]?.timeMs ?? otherwise;
+  }
+
+  /** How many records before `end` have the keyword with this key: the next one takes that place. */
+  placesOf(keywordKey: Uint8Array, end = this.#length): number {
+    const key = wordsOf(keywordKey);
+    for (let n = 0; ; n += 1) {
+      const sequence = this.tags.find(searchTagsOf(key, n), 0);
+      if (sequence < 0 || sequence >= end) return n;
+    }
+  }
+
+  /**
+   * Records of one anchor, in order, with their tags; `replaced`: how many before them it took the place of.
+   * @throws ClientError `proof-invalid` when they are not the next
+   */
+  take(records: readonly LogRecord[], tags: readonly (readonly Uint8Array[])[], replaced = 0): void {
+    const [start, last] = [records[0]?.sequence ?? 0, records.at(-1)?.sequence ?? 0];
+    const first = start - replaced;
+    const stretch = this.#missing.find(({ from, to }) => to === last + 1 && from <= first);
+    demand(stretch !== undefined && last - start === records.length - 1, 'lane not whole');
+    if (replaced > 0) this.#passedOver.push({ from: first, to: start });
+    for (const [i, record] of records.entries()) {
+      this.records[record.sequence] = record;
+      for (const tag of tags[i] ?? []) this.tags.add(wordsOf(tag), 0, record.sequence);
+    }
+    stretch.to = first;
+    if (stretch.from === first) this.#missing = this.#missing.filter((one) => one !== stretch);
+  }
+}

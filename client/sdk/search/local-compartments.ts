@@ -1,0 +1,261 @@
+import type { CompartmentName } from '#crypto';
+import { indexKeysOf, keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf } from '#crypto/words';
+import { CATEGORIES } from '#client/clinical';
+import { LISTED, matchesIn, PLACES_TRIED, rowsOf, rowsUpTo, selected } from './tag-match.ts';
+import type { Match, SearchLanes, SearchSeed } from './tag-match.ts';
+import type { TagTable } from '#node/api';
+
+const FIRST_YEAR = 1900;
+/** Appointments and plans lie ahead. */
+const YEARS_AHEAD = 10;
+
+/** Index keys of some seeds in some periods; made once for all writers. */
+class PeriodKeys {
+  readonly #made = new Map<string, SearchLanes>();
+
+  of(seeds: readonly SearchSeed[], periods: readonly string[]): SearchLanes {
+    const name = [...seeds.map(({ category, generation }) => `${category}.${generation}`), ...periods].join();
+    const known = this.#made.get(name);
+    if (known) return known;
+    const keys = new Int32Array(seeds.length * periods.length * LANE_KEY_WORDS);
+    for (const [i, seed] of seeds.entries())
+      keys.set(indexKeysOf(seed, periods), i * periods.length * LANE_KEY_WORDS);
+    const names = seeds.flatMap(({ category, generation }) =>
+      periods.map((period) => ({ category, generation, period })),
+    );
+    const made = { names, keys };
+    this.#made.set(name, made);
+    return made;
+  }
+}
+
+/** `NaN` is for what has no month. */
+export function periodsOf(year: number): string[] {
+  if (Number.isNaN(year)) return ['all'];
+  const months = Array.from({ length: 12 }, (_, i) => `${year}-${String(i + 1).padStart(2, '0')}`);
+  return [String(year), ...months];
+}
+
+/** What an anchor says of when a record was written. */
+export interface WrittenRecord {
+  readonly timeMs: number;
+  /** Of the patient's keyring, whose newest keys it was sealed with. */
+  readonly kitSerial: number;
+}
+
+/** As much of a lane's log as it takes to know where it was written. */
+export interface WrittenLane {
+  readonly writer: Uint8Array;
+  readonly tags: TagTable;
+  readonly records: readonly WrittenRecord[];
+}
+
+interface Written {
+  /** Records before this one are in a compartment that is known, or in none that is listed. */
+  through: number;
+  readonly names: CompartmentName[];
+  keys: Int32Array;
+}
+
+/** Where the records from `first` on were written, found in so many places of each lane. */
+interface Recent extends SearchLanes {
+  readonly first: number;
+  readonly through: number;
+  readonly places: number;
+  readonly isWhole: boolean;
+}
+
+/**
+ * In which compartments each writer has written, out of all months that a life can have and all generations of keys: found by
+ * the tag that every listed record has, beginning with the generation that its anchor names and the months around its anchor.
+ * Words are then looked for in these alone.
+ */
+export class WrittenPlaces {
+  readonly #seeds: readonly SearchSeed[];
+  readonly #hasLabelsAlone: boolean;
+  readonly #periods = new PeriodKeys();
+  readonly #written = new WeakMap<TagTable, Written>();
+  readonly #unlisted = new WeakMap<TagTable, { through: number; sequences: readonly number[] }>();
+  readonly #recent = new WeakMap<TagTable, Recent>();
+  /**
+   * By category the first generation whose serial was right: each renewal since was one of the category too, so that no record
+   * since is in another generation than its anchor names, and none from before in a later one.
+   */
+  readonly #steady = new Map<string, { readonly generation: number; readonly serial: number }>();
+
+  constructor(seeds: readonly SearchSeed[]) {
+    this.#seeds = seeds;
+    this.#hasLabelsAlone = !seeds.some(({ category }) => RECORD_CATEGORIES.has(category));
+  }
+
+  of(lane: WrittenLane): SearchLanes {
+    const written = this.#written.get(lane.tags) ?? { through: 0, names: [], keys: new Int32Array(0) };
+    this.#written.set(lane.tags, written);
+    const { records, tags } = lane;
+    if (written.through === records.length) return written;
+    const open = new Set<number>();
+    for (let i = written.through; i < records.length; i++) if (records[i] !== undefined) open.add(i);
+    const known = matchesIn(written, tags, [[LISTED]]).filter(({ sequence }) => open.has(sequence));
+    const serialOf = (sequence: number): number => records[sequence]?.kitSerial ?? 0;
+    for (const [serial, sequences] of Map.groupBy([...open], serialOf)) {
+      const seeds = this.#seedsOf(new Set([serial]));
+      const group = sequences.flatMap((sequence) => records[sequence] ?? []);
+      const found = known.filter(({ sequence }) => serialOf(sequence) === serial);
+      // A record may carry a label that has no lane yet: in the same month, so that is looked through in any case.
+      const months = [...monthsAround(group), ...found.map(({ compartment }) => compartment.period)];
+      this.#look(lane, written, seeds, [...new Set(months)], open);
+      for (const { sequence } of found) open.delete(sequence);
+      for (const year of yearsToTry(group)) {
+        if (!sequences.some((sequence) => open.has(sequence))) break;
+        this.#look(lane, written, seeds, periodsOf(year), open);
+      }
+    }
+    this.#lookElsewhere(lane, written, open);
+    written.through = records.length;
+    return written;
+  }
+
+  /** The sequences of the records that none of the seeds lists. All of the lane must be here. */
+  unlisted(lane: WrittenLane): readonly number[] {
+    const { records, tags } = lane;
+    const known = this.#unlisted.get(tags);
+    if (known?.through === records.length) return known.sequences;
+    const listed = new Set(matchesIn(this.of(lane), tags, [[LISTED]]).map(({ sequence }) => sequence));
+    const sequences = records.flatMap((_, sequence) => (listed.has(sequence) ? [] : [sequence]));
+    this.#unlisted.set(tags, { through: records.length, sequences });
+    return sequences;
+  }
+
+  /**
+   * Matches among the records from `first` on, when what was written before them is not here. They were anchored in about
+   * the month that they are of; not whole when one was not, or has too many before it in its month.
+   */
+  recent(
+    lane: WrittenLane,
+    first: number,
+    terms: readonly (readonly string[])[],
+  ): { matches: Match[]; isWhole: boolean } {
+    const known = this.#recent.get(lane.tags);
+    const isKnown = known !== undefined && known.first === first && known.through === lane.records.length;
+    const recent = isKnown ? known : this.#recentLanes(lane, first);
+    this.#recent.set(lane.tags, recent);
+    const { places, isWhole } = recent;
+    if (places === 0) return { matches: [], isWhole };
+    // No word of a record has more before it in its lane than the record itself.
+    const look = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
+      rowsUpTo(keywordKeys, tags, places);
+    const matches = matchesIn(recent, lane.tags, terms, look).filter(({ sequence }) => sequence >= first);
+    return { matches, isWhole };
+  }
+
+  #recentLanes({ writer, tags, records }: WrittenLane, first: number): Recent {
+    const through = records.length;
+    const open = new Set(records.flatMap((_, sequence) => (sequence < first ? [] : [sequence])));
+    if (open.size === 0)
+      return { first, through, names: [], keys: new Int32Array(0), places: 0, isWhole: true };
+    const newest = records.slice(first);
+    const seeds = this.#seedsOf(new Set(newest.map(({ kitSerial }) => kitSerial)));
+    const { names, keys: indexKeys } = this.#periods.of(seeds, monthsAround(newest));
+    const keys = laneIndexKeysOf(indexKeys, writer);
+    const listed = keywordKeysOf(keys, LISTED);
+    const lanes = new Set<number>();
+    let places = 0;
+    for (; places < Math.min(PLACES_TRIED, records.length) && open.size > 0; places++) {
+      const next = searchTagsOf(listed, places);
+      for (const lane of names.keys())
+        if (open.delete(tags.find(next, lane * LANE_KEY_WORDS))) lanes.add(lane);
+    }
+    return {
+      first,
+      through,
+      names: [...lanes].flatMap((lane) => names[lane] ?? []),
+      keys: selected(keys, [...lanes]),
+      places,
+      isWhole: open.size === 0,
+    };
+  }
+
+  /** Of the generations that were the newest with these serials, and of labels all: they begin and end with a study. */
+  #seedsOf(serials: ReadonlySet<number>): SearchSeed[] {
+    return this.#seeds.filter(
+      ({ category, serial }) =>
+        serial === undefined || serials.has(serial) || !RECORD_CATEGORIES.has(category),
+    );
+  }
+
+  /** What is left: parts of files, which nothing lists, and what was sealed when a renewal was not one of all categories. */
+  #lookElsewhere(lane: WrittenLane, written: Written, open: Set<number>): void {
+    const left = [...open].flatMap((sequence) => lane.records[sequence] ?? []);
+    const serial = left.reduce(
+      (least, { kitSerial }) => Math.min(least, kitSerial),
+      Number.POSITIVE_INFINITY,
+    );
+    const seeds = this.#seeds.filter(({ category, generation }) => {
+      const steady = this.#steady.get(category);
+      return steady === undefined || (steady.serial > serial && generation <= steady.generation);
+    });
+    for (const year of yearsToTry(left)) {
+      if (open.size === 0 || seeds.length === 0) break;
+      this.#look(lane, written, seeds, periodsOf(year), open);
+    }
+  }
+
+  #look(
+    { writer, tags, records }: WrittenLane,
+    written: Written,
+    seeds: readonly SearchSeed[],
+    periods: readonly string[],
+    open: Set<number>,
+  ): void {
+    const { names, keys: indexKeys } = this.#periods.of(seeds, periods);
+    const keys = laneIndexKeysOf(indexKeys, writer);
+    const rows = rowsOf(keywordKeysOf(keys, LISTED), tags);
+    const isKnown = new Set(written.names.map(nameOf));
+    const fresh = [...rows.keys()].filter((lane) => {
+      const seed = seeds[Math.floor(lane / periods.length)];
+      for (const sequence of rows.get(lane) ?? []) {
+        // What is found by a label is in a category as well, which names it.
+        if (seed && (RECORD_CATEGORIES.has(seed.category) || this.#hasLabelsAlone)) open.delete(sequence);
+        if (seed && seed.serial === records[sequence]?.kitSerial) this.#noteSteady(seed);
+      }
+      const name = names[lane];
+      return name !== undefined && !isKnown.has(nameOf(name));
+    });
+    if (fresh.length === 0) return;
+    written.names.push(...fresh.flatMap((lane) => names[lane] ?? []));
+    const all = new Int32Array(written.keys.length + fresh.length * LANE_KEY_WORDS);
+    all.set(written.keys);
+    all.set(selected(keys, fresh), written.keys.length);
+    written.keys = all;
+  }
+
+  /** A renewal counts a category up by one at most: where the count is right, none since has left it out. */
+  #noteSteady({ category, generation, serial = 0 }: SearchSeed): void {
+    const known = this.#steady.get(category);
+    if (known === undefined || serial < known.serial) this.#steady.set(category, { generation, serial });
+  }
+}
+
+/** The categories of records; others are labels. */
+const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
+
+/** The months in which records were anchored, those beside them, and what has none. */
+function monthsAround(records: readonly { readonly timeMs: number }[]): string[] {
+  const months = records.flatMap(({ timeMs }) => {
+    const [year, month] = [new Date(timeMs).getUTCFullYear(), new Date(timeMs).getUTCMonth()];
+    return [-1, 0, 1].map((apart) => new Date(Date.UTC(year, month + apart)).toISOString().slice(0, 7));
+  });
+  return ['all', ...new Set(months.toSorted())];
+}
+
+const nameOf = ({ category, generation, period }: CompartmentName): string =>
+  `${category}/${generation}/${period}`;
+
+/** First what has no month and the years in which the records were anchored, then back from there, and ahead last. */
+export function yearsToTry(records: readonly { readonly timeMs: number }[]): Set<number> {
+  const anchored = records.map(({ timeMs }) => new Date(timeMs).getUTCFullYear());
+  const newest = anchored.reduce((a, b) => Math.max(a, b), FIRST_YEAR);
+  const back = Array.from({ length: newest - FIRST_YEAR + 1 }, (_, i) => newest - i);
+  const ahead = Array.from({ length: YEARS_AHEAD }, (_, i) => newest + 1 + i);
+  return new Set([Number.NaN, ...anchored, ...back, ...ahead]);
+}

@@ -1,0 +1,307 @@
+import { equalBytes, recordIdOf, SEARCH_TAG_BYTES, toHex } from '#crypto';
+import {
+  readAuditCount,
+  readNextSequence,
+  readPerson,
+  readProvisional,
+  readStanding,
+  readWriters,
+  stateKeys,
+} from '#consensus/ledger';
+import type { AnchoredRecord, Get } from '#consensus/ledger';
+import { LOG_STRETCHES_MAX } from '#node/api';
+import { ClientError } from '#node/api';
+import type { CommittedTransaction } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { checkAborted } from '../transport/call-options.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { demand } from '#node/api';
+import { TAG_PADDING } from '../records/tag-padding.ts';
+import { anchorsOf, certified } from './fetch-anchors.ts';
+import type { Heads } from './fetch-anchors.ts';
+import { erasurePlace, Erasures } from './erasure-tracker.ts';
+import { LaneLog, WHOLE } from './lane-log.ts';
+import type { LaneStretch, LogRecord, Reach } from './lane-log.ts';
+
+/** A device that streams has hundreds of records a day: above this many its lane is asked about, not taken. */
+export const DEVICE_RECORDS_MAX = 2_000;
+
+/** All that was anchored for one patient, as far as it is here. */
+export class RecordLog {
+  readonly patient: Uint8Array;
+  readonly lanes = new Map<string, LaneLog>();
+  /** Ids of newer versions by the id (hex) of the one before. */
+  readonly amendedBy = new Map<string, Uint8Array>();
+  /** Devices whose lanes are too long to be taken. */
+  streams: readonly Uint8Array[] = [];
+  readonly erasures = new Erasures();
+  /** The lanes were counted at this height. */
+  height = 0;
+
+  constructor(patient: Uint8Array) {
+    this.patient = patient;
+  }
+
+  /** Records that are here. */
+  get size(): number {
+    return sumOf([...this.lanes.values()], ({ size }) => size);
+  }
+}
+
+interface Reading {
+  readonly log: RecordLog;
+  /** The last count of the lanes that was asked for. */
+  last: Promise<unknown>;
+  /** The count that has not begun yet. */
+  next: Promise<void> | undefined;
+  /** The anchors that are on their way. */
+  answer: Promise<void> | undefined;
+}
+
+/** One for a connection, so that all that a person does shares what was taken. */
+const logs = new WeakMap<Connection, RecordLogs>();
+
+export function logsOf(connection: Connection): RecordLogs {
+  const known = logs.get(connection) ?? new RecordLogs(connection);
+  logs.set(connection, known);
+  return known;
+}
+
+/** A node from before there were logs, one that still writes its own, or a patient whose log is erased. */
+export const isWithoutLog = (error: unknown): boolean =>
+  error instanceof ClientError && ['not-found', 'unavailable'].includes(error.api?.code ?? '');
+
+/** Who wrote for a patient. Of one who was erased the ledger keeps the index, and nobody finds anything by it. */
+export const writersIn = (get: Get, patient: Uint8Array): Uint8Array[] =>
+  readPerson(get, patient)?.status === 'revoked' ? [] : readWriters(get, patient);
+
+/** The logs of patients, brought up to date by what is new. What is asked for does not hang on what is searched. */
+export class RecordLogs {
+  readonly #connection: Connection;
+  readonly #readings = new Map<string, Reading>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /**
+   * Looks at the log as the ledger has it now, or as far as it is wanted, at the moment when that is here.
+   * Several may read at once: no anchor is asked for twice, and each answer serves all.
+   * @throws ClientError `refused` when the node has no log to give, see `isWithoutLog`; `proof-invalid`
+   */
+  async read<T>(
+    patient: Uint8Array,
+    options: CallOptions,
+    look: (log: RecordLog) => T,
+    reach: Reach = WHOLE,
+  ): Promise<T> {
+    const reading = this.#readingOf(patient);
+    const { log } = reading;
+    // A count that has begun may be from before what the caller knows of, and so is one of what a list has read.
+    const count = (): Promise<void> =>
+      options.known !== undefined
+        ? this.#inTurn(reading, () => this.#count(log, options))
+        : (reading.next ??= this.#inTurn(reading, async () => {
+            reading.next = undefined;
+            await this.#count(log, options);
+          }));
+    while (!(await isDone(count(), options)));
+    const lanes = (): LaneLog[] => [...log.lanes.values()];
+    while (isMissing(lanes(), reach) || log.erasures.missing().length > 0)
+      await this.#fetch(reading, lanes(), reach, options);
+    return look(log);
+  }
+
+  /**
+   * What this person or device anchored herself, without the lanes of others: all, or of a stream what follows the record
+   * with the sequence `firstOf`. @throws as `read`
+   */
+  async own(patient: Uint8Array, options: CallOptions, firstOf: () => Promise<number>): Promise<LaneLog> {
+    const { keys, state } = this.#connection;
+    const reading = this.#readingOf(patient);
+    const { lane, isLong } = await this.#inTurn(reading, async () => {
+      const { get } = await state.read(laneKeysOf(patient, keys.id), options);
+      const isLong = isStream(get, patient, keys.id);
+      return { lane: growLane(reading.log, keys.id, get), isLong };
+    });
+    const from = isLong ? Math.min(lane.provisionalFrom ?? lane.length, await firstOf()) : 0;
+    const reach = { ...WHOLE, from };
+    while (isMissing([lane], reach)) await this.#fetch(reading, [lane], reach, options);
+    return lane;
+  }
+
+  #readingOf(patient: Uint8Array): Reading {
+    const name = toHex(patient);
+    const known = this.#readings.get(name);
+    const reading = known ?? {
+      log: new RecordLog(patient),
+      last: Promise.resolve(),
+      next: undefined,
+      answer: undefined,
+    };
+    this.#readings.set(name, reading);
+    return reading;
+  }
+
+  /** One count after the other: an older one would undo a newer. */
+  #inTurn<T>(reading: Reading, run: () => Promise<T>): Promise<T> {
+    const mine = reading.last.then(run);
+    reading.last = mine.catch(() => undefined);
+    return mine;
+  }
+
+  async #count(log: RecordLog, options: CallOptions): Promise<void> {
+    const { state } = this.#connection;
+    const { patient } = log;
+    const known = [...[...log.lanes.values()].map(({ writer }) => writer), ...log.streams];
+    const wanted = known.flatMap((writer) => laneKeysOf(patient, writer));
+    const about = [stateKeys.person(patient), stateKeys.writers(patient), stateKeys.auditCount(patient)];
+    const first = await state.read([...about, ...lookOf(patient, options), ...wanted], options);
+    const writers = writersIn(first.get, patient);
+    const isNew = writers.some((writer) => !known.some((one) => equalBytes(one, writer)));
+    const all = isNew
+      ? await state.read(
+          writers.flatMap((writer) => laneKeysOf(patient, writer)),
+          options,
+        )
+      : first;
+    if (writers.length === 0) log.lanes.clear();
+    const lanes = writers.map((writer) => this.#grow(log, writer, all.get));
+    log.streams = writers.filter((_, i) => lanes[i] === undefined);
+    log.height = Math.min(first.height, all.height);
+    log.erasures.growTo(first.height, readAuditCount(first.get, patient));
+  }
+
+  /** The lane with the length that the ledger counts; undefined when it is too long to be taken. */
+  #grow(log: RecordLog, writer: Uint8Array, get: Get): LaneLog | undefined {
+    if (!isStream(get, log.patient, writer)) return growLane(log, writer, get);
+    log.lanes.delete(toHex(writer));
+    return undefined;
+  }
+
+  /** The next answer: the one that somebody waits for already, or else one to what these lanes miss. */
+  async #fetch(
+    reading: Reading,
+    lanes: readonly LaneLog[],
+    reach: Reach,
+    options: CallOptions,
+  ): Promise<void> {
+    checkAborted(options);
+    const [done, total] = [sumOf(lanes, ({ known }) => known), sumOf(lanes, ({ length }) => length)];
+    options.onProgress?.({ what: 'read', done, total });
+    reading.answer ??= this.#ask(reading.log, lanes, reach, options).finally(() => {
+      reading.answer = undefined;
+    });
+    await isDone(reading.answer, options);
+  }
+
+  async #ask(log: RecordLog, lanes: readonly LaneLog[], reach: Reach, options: CallOptions): Promise<void> {
+    // The shortest first: an answer may be full before the last, and the newest of each lane shall not wait for another.
+    const missing = lanes
+      .flatMap((lane) => lane.missing(reach))
+      .toSorted((a, b) => lengthOf(a) - lengthOf(b));
+    const erasures = log.erasures.missing();
+    const stretches = [...erasures, ...missing].slice(0, LOG_STRETCHES_MAX);
+    const anchors = await anchorsOf(this.#connection, log.patient, stretches, options).catch(
+      (error: unknown) => {
+        // Nothing was erased, or the node does not say.
+        if (missing.length === 0 && isWithoutLog(error)) return [];
+        throw error;
+      },
+    );
+    demand(anchors.length > 0 || missing.length === 0, 'lane not whole');
+    const asked = new Map(lanes.map((lane) => [toHex(lane.writer), { lane, tags: lane.tags }]));
+    const heads: Heads = new Map();
+    const erased: number[] = [];
+    for (const anchor of anchors) erased.push(...(await this.#take(log, asked, anchor, heads, options)));
+    if (erasures.length > 0) log.erasures.take(erased);
+  }
+
+  /** An anchor counts when a quorum certified the block that holds it, and so does an erasure: gives the place of one. */
+  async #take(
+    log: RecordLog,
+    lanes: ReadonlyMap<string, { readonly lane: LaneLog; readonly tags: LaneLog['tags'] }>,
+    anchor: CommittedTransaction,
+    heads: Heads,
+    options: CallOptions,
+  ): Promise<number[]> {
+    const { transaction, height, timeMs } = await certified(this.#connection, anchor, heads, options);
+    if (transaction.kind === 'record.erase') {
+      demand(equalBytes(transaction.body.patient, log.patient), 'a foreign anchor');
+      for (const id of transaction.body.records) this.#connection.erased.add(toHex(id));
+      return [erasurePlace(height, anchor.place.index)];
+    }
+    demand(transaction.kind === 'record.anchor', 'no anchor');
+    const { patient, records, kitSerial, provisional = false, replaces = [] } = transaction.body;
+    const asked = lanes.get(toHex(transaction.sender));
+    demand(asked !== undefined && equalBytes(patient, log.patient), 'a foreign anchor');
+    const { lane, tags } = asked;
+    // The lane was counted again since it was asked for, and this has been replaced.
+    if (lane.tags !== tags) return [];
+    const found = records.map((record): LogRecord => ({
+      id: recordIdOf(patient, transaction.sender, record.nonce),
+      header: record.header,
+      sequence: record.sequence,
+      previous: record.previous,
+      height,
+      timeMs,
+      kitSerial,
+      isSurelyListed: record.tags.length > TAG_PADDING,
+      ...(provisional ? wholeTagOf(record) : {}),
+    }));
+    lane.take(
+      found,
+      records.map((record) => record.tags),
+      replaces.length,
+    );
+    for (const { id, previous } of found) if (previous) log.amendedBy.set(toHex(previous), id);
+    return [];
+  }
+}
+
+function wholeTagOf({ tags }: AnchoredRecord): Pick<LogRecord, 'tag'> {
+  const tag = tags.find(({ length }) => length === SEARCH_TAG_BYTES);
+  return tag === undefined ? {} : { tag };
+}
+
+const isStream = (get: Get, patient: Uint8Array, writer: Uint8Array): boolean =>
+  readStanding(get, patient, writer) > DEVICE_RECORDS_MAX && readPerson(get, writer)?.role === 'device';
+
+function growLane({ lanes, patient }: RecordLog, writer: Uint8Array, get: Get): LaneLog {
+  const name = toHex(writer);
+  const lane = lanes.get(name) ?? new LaneLog(writer);
+  lane.growTo(readNextSequence(get, patient, writer), readProvisional(get, patient, writer));
+  lanes.set(name, lane);
+  return lane;
+}
+
+const isMissing = (lanes: readonly LaneLog[], reach: Reach): boolean =>
+  lanes.some((lane) => lane.missing(reach).length > 0);
+
+const sumOf = (lanes: readonly LaneLog[], count: (lane: LaneLog) => number): number =>
+  lanes.reduce((sum, lane) => sum + count(lane), 0);
+
+const lengthOf = ({ from, to }: LaneStretch): number => to - from;
+
+/** False when who had asked for it has left, and the caller has not. @throws what it throws otherwise */
+async function isDone(shared: Promise<void>, options: CallOptions): Promise<boolean> {
+  try {
+    await shared;
+    return true;
+  } catch (error) {
+    checkAborted(options);
+    if (error instanceof ClientError && error.code === 'aborted') return false;
+    throw error;
+  }
+}
+
+/** Who looks at one record, not at a list of many, wants what its devices have: see `stateKeys.look`. */
+export const lookOf = (patient: Uint8Array, { reports }: CallOptions): Uint8Array[] =>
+  reports === 'openings' ? [] : [stateKeys.look(patient)];
+
+/** What is counted of each lane. */
+export const laneKeysOf = (patient: Uint8Array, writer: Uint8Array): Uint8Array[] => [
+  stateKeys.lane(patient, writer),
+  stateKeys.provisional(patient, writer),
+  stateKeys.person(writer),
+];

@@ -1,0 +1,215 @@
+import {
+  concatBytes,
+  fromBase64Url,
+  keywordKey,
+  laneIndexKey,
+  SEARCH_TAG_BYTES,
+  searchTag,
+  toBase64Url,
+  toHex,
+} from '#crypto';
+import {
+  bytesOfWords,
+  keywordKeysOf,
+  LANE_KEY_WORDS,
+  laneIndexKeysOf,
+  searchTagsOf,
+  wordsOf,
+} from '#crypto/words';
+import { readIndex, readNextSequence, readStanding, stateKeys } from '#consensus/ledger';
+import { CATEGORIES } from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { checkAborted } from '../transport/call-options.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { QUESTION_TAGS, tagsFoundSchema } from '#node/api';
+import { noteTried, placesToTry, untriedRow } from './length-probe.ts';
+import type { Row } from './length-probe.ts';
+import type { SearchPlace } from './search.ts';
+import { placesIn } from './search-compartments.ts';
+import { LISTED } from './tag-match.ts';
+import type { SearchSeed } from './tag-match.ts';
+import { periodsOf, yearsToTry } from './local-compartments.ts';
+
+/** Of a node, for one patient: who has very many generations of keys learns of the newest years alone. */
+const TAGS_ASKED_MAX = 64 * QUESTION_TAGS[3];
+const PROBES = 8;
+
+/** A compartment in which somebody has written. */
+export interface WrittenLane {
+  readonly compartment: SearchPlace;
+  readonly writer: Uint8Array;
+}
+
+export interface AskedPlaces {
+  readonly lanes: readonly WrittenLane[];
+  /** They hold as many records as the ledger counts: there is no other. */
+  readonly isWhole: boolean;
+}
+
+interface Listed extends WrittenLane, Row {
+  readonly key: Uint8Array;
+}
+
+interface Wanted {
+  readonly patient: Uint8Array;
+  readonly writers: readonly Uint8Array[];
+  /** Every seed that the asker has: only so the counts can be reached. */
+  readonly seeds: readonly SearchSeed[];
+}
+
+/** What was found for some patient and seeds, and how long her lanes were then. */
+type Known = Map<string, { readonly lengths: string; readonly places: AskedPlaces }>;
+const known = new WeakMap<Connection, Known>();
+
+/**
+ * Where each writer has written in a whole life, for who can not hold its log: a node says which tags of what every listed
+ * record has are there, the newest years first. It is not believed: the last place of each compartment is proven by the state,
+ * and the places of all together are held against the ledger's own count.
+ * @throws ClientError `refused` when the node has no log to answer from, see `isWithoutLog`; `proof-invalid`
+ */
+export async function askedPlaces(
+  connection: Connection,
+  wanted: Wanted,
+  options: CallOptions,
+): Promise<AskedPlaces> {
+  const { patient, writers, seeds } = wanted;
+  const { get } = await connection.state.read(
+    writers.flatMap((writer) => [stateKeys.lane(patient, writer), stateKeys.provisional(patient, writer)]),
+    options,
+  );
+  const lengths = writers.map((writer) => readNextSequence(get, patient, writer));
+  const standing = writers.map((writer) => readStanding(get, patient, writer));
+  const mine = known.get(connection) ?? (new Map() as Known);
+  known.set(connection, mine);
+  const name = [
+    toHex(patient),
+    ...seeds.map(({ category, generation }) => `${category}.${generation}`),
+  ].join();
+  const before = mine.get(name);
+  if (before?.lengths === lengths.join()) return before.places;
+  const places = await placesOf(connection, wanted, standing, options);
+  mine.set(name, { lengths: lengths.join(), places });
+  return places;
+}
+
+async function placesOf(
+  connection: Connection,
+  { patient, writers, seeds }: Wanted,
+  lengths: readonly number[],
+  options: CallOptions,
+): Promise<AskedPlaces> {
+  const left = new Map(writers.map((writer, i) => [writer, lengths[i] ?? 0]));
+  const found: Listed[] = [];
+  const years = [...yearsToTry([{ timeMs: connection.clock.now() }])];
+  let asked = 0;
+  while (years.length > 0 && asked < TAGS_ASKED_MAX) {
+    checkAborted(options);
+    const open = writers.filter((writer) => (left.get(writer) ?? 0) > 0);
+    if (open.length === 0) break;
+    const perYear = seeds.length * open.length * periodsOf(0).length;
+    const periods = years.splice(0, Math.max(1, Math.floor(QUESTION_TAGS[3] / perYear))).flatMap(periodsOf);
+    const listed = await listedIn(connection, patient, { open, places: placesIn(seeds, periods) }, options);
+    asked += periods.length * seeds.length * open.length;
+    await count(connection, patient, listed, options);
+    found.push(...listed);
+    // What has a label is in a category as well, and counted there.
+    for (const { compartment, writer, low } of listed)
+      if (RECORD_CATEGORIES.has(compartment.name.category)) left.set(writer, (left.get(writer) ?? 0) - low);
+  }
+  await prove(connection, patient, found, options);
+  return { lanes: found, isWhole: [...left.values()].every((count) => count <= 0) };
+}
+
+const RECORD_CATEGORIES: ReadonlySet<string> = new Set<string>(CATEGORIES);
+
+/** Lanes of these writers in which there is anything. */
+async function listedIn(
+  connection: Connection,
+  patient: Uint8Array,
+  { open, places }: { readonly open: readonly Uint8Array[]; readonly places: readonly SearchPlace[] },
+  options: CallOptions,
+): Promise<Listed[]> {
+  const indexKeys = wordsOf(concatBytes(...places.map(({ ix }) => ix)));
+  const lanes = open.flatMap((writer) => {
+    const first = searchTagsOf(keywordKeysOf(laneIndexKeysOf(indexKeys, writer), LISTED), 0);
+    return places.map((compartment, i) => {
+      const tag = first.subarray(i * LANE_KEY_WORDS, (i + 1) * LANE_KEY_WORDS);
+      return { compartment, writer, tag: bytesOfWords(tag).subarray(0, SEARCH_TAG_BYTES) };
+    });
+  });
+  const isThere = await areThere(
+    connection,
+    patient,
+    lanes.map(({ tag }) => tag),
+    options,
+  );
+  return lanes
+    .filter((_, i) => isThere[i])
+    .map(({ compartment, writer }) => {
+      const key = keywordKey(laneIndexKey(compartment.ix, writer), LISTED);
+      return { compartment, writer, key, ...untriedRow(), low: 1 };
+    });
+}
+
+/** How many records there are in each. */
+async function count(
+  connection: Connection,
+  patient: Uint8Array,
+  lanes: readonly Listed[],
+  options: CallOptions,
+): Promise<void> {
+  for (let open = lanes; open.length > 0; open = open.filter(({ low, high }) => low < high)) {
+    const probes = open.flatMap((lane) => placesToTry(lane, PROBES).map((place) => ({ lane, place })));
+    const tags = probes.map(({ lane, place }) => searchTag(lane.key, place));
+    const isThere = await areThere(connection, patient, tags, options);
+    for (const [i, { lane, place }] of probes.entries()) noteTried(lane, place, isThere[i] === true);
+  }
+}
+
+/** A lane has no gaps: with its last place all before it are there. */
+async function prove(
+  { state }: Connection,
+  patient: Uint8Array,
+  lanes: readonly Listed[],
+  options: CallOptions,
+): Promise<void> {
+  const last = lanes.map(({ writer, key, low }) => ({ writer, tag: searchTag(key, low - 1) }));
+  const { get } = await state.read(
+    last.map(({ writer, tag }) => stateKeys.index(patient, writer, tag)),
+    options,
+  );
+  if (last.some(({ writer, tag }) => readIndex(get, patient, writer, tag) === undefined))
+    throw new ClientError('proof-invalid', { what: 'a tag that is not there' });
+}
+
+/** Asks the node for tags among random ones, in their own order: it can not tell what they are of. */
+async function areThere(
+  { api, backend }: Connection,
+  patient: Uint8Array,
+  tags: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<boolean[]> {
+  const isThere: boolean[] = [];
+  const most = QUESTION_TAGS[3];
+  for (let from = 0; from < tags.length; from += most) {
+    const part = tags.slice(from, from + most);
+    const length = QUESTION_TAGS.find((one) => part.length <= one) ?? most;
+    const others = backend.random((length - part.length) * SEARCH_TAG_BYTES);
+    const all = Array.from(
+      { length },
+      (_, i) =>
+        part[i] ??
+        others.subarray((i - part.length) * SEARCH_TAG_BYTES, (i - part.length + 1) * SEARCH_TAG_BYTES),
+    );
+    const sorted = all.map((tag, at) => ({ tag, name: toHex(tag), at }));
+    sorted.sort((a, b) => (a.name < b.name ? -1 : 1));
+    const json = { patient: toHex(patient), tags: toBase64Url(concatBytes(...sorted.map(({ tag }) => tag))) };
+    const answer = await api.json({ method: 'POST', path: '/log/tags', json }, tagsFoundSchema, options);
+    const bits = fromBase64Url(answer.found);
+    if (bits.length !== length / 8) throw new ClientError('proof-invalid', { what: 'length of an answer' });
+    for (const [bit, { at }] of sorted.entries())
+      if (at < part.length) isThere[from + at] = (((bits[bit >> 3] ?? 0) >> (bit & 7)) & 1) === 1;
+  }
+  return isThere;
+}

@@ -1,0 +1,306 @@
+import { equalBytes, keywordKey, laneIndexKey, searchTag, toHex } from '#crypto';
+import type { Backend, CompartmentName } from '#crypto';
+import { readIndex, readRecord, readWordsSince, stateKeys } from '#consensus/ledger';
+import type { RecordEntry } from '#consensus/ledger';
+import { monthsBetween, PERIOD_ALL } from '#client/clinical';
+import { STATE_KEYS_MAX } from '#node/api';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { checkAborted } from '../transport/call-options.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { AnchoredWords } from './anchor-tags.ts';
+import { askedPlaces } from './remote-compartments.ts';
+import type { AskedPlaces, WrittenLane } from './remote-compartments.ts';
+import { isWithoutLog, lookOf, writersIn } from './record-log.ts';
+import type { Hit, SearchPlace, SearchResult, SearchTask } from './search.ts';
+import { placesIn } from './search-compartments.ts';
+import { LISTED } from './tag-match.ts';
+import type { SearchSeed } from './tag-match.ts';
+
+const PAGE_FIRST = 4;
+const PAGE_MAX = 64;
+const QUESTION_LENGTHS = [64, 128, 256, STATE_KEYS_MAX] as const;
+/** Keywords of a file's parts and manifest hold a random id, and only the index has them. */
+const FILE_KEYWORD = /^file(?:-manifest)?:[\da-f]+$/;
+const KEY_BYTES = 32;
+/** How far back questions reach when nobody says from when: each month of a life would be thousands of them. */
+const YEARS_ASKED = 10;
+const MONTH_MS = 31 * 24 * 3_600_000;
+
+interface Lane {
+  readonly compartment: SearchPlace;
+  readonly writer: Uint8Array;
+  /** Position of the term that the keyword belongs to; a range is one term of several keywords. */
+  readonly keyword: number;
+  readonly key: Uint8Array;
+  /** Looked up in anchors alone, never in the node's index. */
+  readonly isHidden: boolean;
+  next: number;
+  ended: boolean;
+  readonly found: Uint8Array[];
+}
+
+/**
+ * Searches by asking a node for index entries: tags of all writers' lanes in pages that double, until the first proven miss
+ * of every lane. The list of writers is itself proven, so no lane can be left out. So every node is a search proxy for who can
+ * not hold a log: it learns which records match, and neither word nor category nor month. What the index does not have is
+ * compared here, see `anchoredWords`.
+ * `streams`: only these writers, who have written nothing from before this network began.
+ */
+export async function searchByQuestions(
+  connection: Connection,
+  { patient, compartments, seeds = [], held = seeds, terms, limit, hidesWords = false }: SearchTask,
+  options: CallOptions,
+  streams?: readonly Uint8Array[],
+): Promise<SearchResult> {
+  const { clock, genesis, state } = connection;
+  const about = [stateKeys.person(patient), stateKeys.writers(patient), ...lookOf(patient, options)];
+  const first = await state.read(about, options);
+  const writers = streams ?? writersIn(first.get, patient);
+  const nowMs = clock.now();
+  const sinceMs = streams ? genesis.timeMs - MONTH_MS : nowMs - YEARS_ASKED * 12 * MONTH_MS;
+  const told =
+    compartments === undefined && streams === undefined && writers.length > 0
+      ? await toldOf(connection, { patient, writers, seeds: held }, options)
+      : undefined;
+  const isWanted = ({ compartment: { name } }: WrittenLane): boolean =>
+    seeds.some(({ category, generation }) => category === name.category && generation === name.generation);
+  const places = (): readonly SearchPlace[] => compartments ?? placesSince(seeds, sinceMs, nowMs);
+  const written = told?.lanes.filter(isWanted) ?? everywhere(places(), writers);
+  const anchored = await anchoredWords(connection, { patient, written, terms, hidesWords }, options);
+  const lanes = lanesOf(written, terms, hidesWords);
+  const read = await readRows(connection, { patient, lanes, limit, anchored }, options);
+  const found = intersect(lanes, terms.length);
+  const hits = await hitsOf(connection, patient, found.slice(0, limit), options);
+  return {
+    hits,
+    height: Math.min(first.height, read.height),
+    complete:
+      read.open === 0 &&
+      found.length <= limit &&
+      (compartments !== undefined || streams !== undefined || writers.length === 0 || told?.isWhole === true),
+    lanes: lanes.length - read.open,
+    proofs: read.proofs,
+    matched: 'questions',
+  };
+}
+
+/** The months from `sinceMs` to the next one, and what has none, in every generation. */
+function placesSince(seeds: readonly SearchSeed[], sinceMs: number, nowMs: number): SearchPlace[] {
+  const month = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
+  return placesIn(seeds, [...monthsBetween(month(sinceMs), month(nowMs + MONTH_MS)), PERIOD_ALL]);
+}
+
+const longest = (lanes: readonly Lane[]): number =>
+  lanes.reduce((most, { found }) => Math.max(most, found.length), 0);
+
+/** Undefined when the node has no log to answer from. */
+async function toldOf(
+  connection: Connection,
+  wanted: Parameters<typeof askedPlaces>[1],
+  options: CallOptions,
+): Promise<AskedPlaces | undefined> {
+  try {
+    return await askedPlaces(connection, wanted, options);
+  } catch (error) {
+    if (isWithoutLog(error)) return undefined;
+    throw error;
+  }
+}
+
+const everywhere = (
+  compartments: readonly SearchPlace[],
+  writers: readonly Uint8Array[],
+): readonly WrittenLane[] =>
+  compartments.flatMap((compartment) => writers.map((writer) => ({ compartment, writer })));
+
+function lanesOf(
+  written: readonly WrittenLane[],
+  terms: readonly (readonly string[])[],
+  hidesWords = false,
+): Lane[] {
+  return written.flatMap(({ compartment, writer }) => {
+    const ixLane = laneIndexKey(compartment.ix, writer);
+    return terms.flatMap((alternatives, keyword) =>
+      alternatives.map((text) => ({
+        compartment,
+        writer,
+        keyword,
+        key: keywordKey(ixLane, text),
+        isHidden: hidesWords && text !== LISTED && !FILE_KEYWORD.test(text),
+        next: 0,
+        ended: false,
+        found: [],
+      })),
+    );
+  });
+}
+
+/**
+ * The index has records by what lists them, and those of most writers not by their words. So the anchors are taken of all that is
+ * listed where words are looked for: as many as the state proves. Undefined when the index has every word.
+ */
+async function anchoredWords(
+  connection: Connection,
+  {
+    patient,
+    written,
+    terms,
+    hidesWords,
+  }: Pick<SearchTask, 'patient' | 'terms' | 'hidesWords'> & { written: readonly WrittenLane[] },
+  options: CallOptions,
+): Promise<AnchoredWords | undefined> {
+  if (terms.flat().every((keyword) => keyword === LISTED)) return undefined;
+  const { state } = connection;
+  const { get } = await state.read(
+    written.map(({ writer }) => stateKeys.wordsSince(patient, writer)),
+    options,
+  );
+  const since = (writer: Uint8Array): number =>
+    hidesWords === true ? 0 : (readWordsSince(get, patient, writer) ?? Number.POSITIVE_INFINITY);
+  const lanes = lanesOf(
+    written.filter(({ writer }) => Number.isFinite(since(writer))),
+    [[LISTED]],
+  );
+  if (lanes.length === 0) return undefined;
+  await readRows(connection, { patient, lanes, limit: Number.POSITIVE_INFINITY }, options);
+  const listed = lanes.flatMap(({ found }) => found);
+  const records = await state.read(listed.map(stateKeys.record), options);
+  const entries = listed.flatMap((id) => readRecord(records.get, id) ?? []);
+  const words = new AnchoredWords();
+  const isShort = ({ height, writer }: RecordEntry): boolean => height >= since(writer);
+  await words.take(connection, patient, entries.filter(isShort), options);
+  return words;
+}
+
+interface Rows {
+  readonly patient: Uint8Array;
+  readonly lanes: readonly Lane[];
+  readonly limit: number;
+  readonly anchored?: AnchoredWords | undefined;
+}
+
+/** Reads every lane to its end, or until one has more than `limit`. */
+async function readRows(
+  connection: Connection,
+  rows: Rows,
+  options: CallOptions,
+): Promise<{ height: number; proofs: number; open: number }> {
+  const { lanes, limit } = rows;
+  let height = Number.POSITIVE_INFINITY;
+  let proofs = 1;
+  let page = PAGE_FIRST;
+  let open = lanes;
+  while (open.length > 0 && longest(lanes) <= limit) {
+    checkAborted(options);
+    const read = await readPage(connection, rows, open, page, options);
+    height = Math.min(height, read.height);
+    proofs += read.proofs;
+    page = Math.min(PAGE_MAX, page * 2);
+    open = open.filter(({ ended }) => !ended);
+    options.onProgress?.({ what: 'searched', done: lanes.length - open.length, total: lanes.length });
+  }
+  return { height, proofs, open: open.length };
+}
+
+/** One page of every open lane. The first miss ends a lane: a writer fills it without gaps. */
+async function readPage(
+  connection: Connection,
+  { patient, anchored }: Rows,
+  lanes: readonly Lane[],
+  page: number,
+  options: CallOptions,
+): Promise<{ height: number; proofs: number }> {
+  const size = Math.max(1, Math.min(page, Math.floor(STATE_KEYS_MAX / lanes.length)));
+  const wanted = lanes.flatMap((lane) =>
+    Array.from({ length: size }, (_, i) => {
+      const tag = searchTag(lane.key, lane.next + i);
+      return { lane, tag, known: anchored?.find(lane.writer, tag) };
+    }),
+  );
+  const keys = wanted.flatMap(({ lane, tag, known }) =>
+    known === undefined && !lane.isHidden ? [stateKeys.index(patient, lane.writer, tag)] : [],
+  );
+  // Not even an empty question: how many there are would show how many records have a hidden word.
+  const proven =
+    keys.length === 0 && lanes.every(({ isHidden }) => isHidden)
+      ? undefined
+      : await connection.state.read(padded(keys, connection.backend), options);
+  for (const { lane, tag, known } of wanted) {
+    if (lane.ended) continue;
+    const record =
+      known ?? (lane.isHidden || !proven ? undefined : readIndex(proven.get, patient, lane.writer, tag));
+    if (record === undefined) lane.ended = true;
+    else lane.found.push(record);
+  }
+  for (const lane of lanes) lane.next += size;
+  return { height: proven?.height ?? Number.POSITIVE_INFINITY, proofs: wanted.length };
+}
+
+/** With keys of nothing, up to one of four lengths: how many lanes and words are asked for does not show. */
+function padded(keys: readonly Uint8Array[], { random }: Backend): Uint8Array[] {
+  const length =
+    QUESTION_LENGTHS.find((one) => keys.length <= one) ??
+    Math.ceil(keys.length / STATE_KEYS_MAX) * STATE_KEYS_MAX;
+  return [...keys, ...Array.from({ length: length - keys.length }, () => random(KEY_BYTES))];
+}
+
+/** Records that every keyword found, in the same compartment and lane, in the order of the lane. */
+function intersect(lanes: readonly Lane[], keywordCount: number): { recordId: Uint8Array; lane: Lane }[] {
+  const counts = new Map<string, { recordId: Uint8Array; lane: Lane; keywords: Set<number> }>();
+  for (const lane of lanes) {
+    const place = `${lane.compartment.name.category}/${lane.compartment.name.generation}/${lane.compartment.name.period}`;
+    for (const recordId of lane.found) {
+      const name = `${place}/${toHex(lane.writer)}/${toHex(recordId)}`;
+      const entry = counts.get(name) ?? { recordId, lane, keywords: new Set<number>() };
+      entry.keywords.add(lane.keyword);
+      counts.set(name, entry);
+    }
+  }
+  const unique = new Map<string, { recordId: Uint8Array; lane: Lane }>();
+  for (const { recordId, lane, keywords } of counts.values()) {
+    if (keywords.size === keywordCount && !unique.has(toHex(recordId)))
+      unique.set(toHex(recordId), { recordId, lane });
+  }
+  return [...unique.values()];
+}
+
+async function hitsOf(
+  connection: Connection,
+  patient: Uint8Array,
+  found: readonly { recordId: Uint8Array; lane: Lane }[],
+  options: CallOptions,
+): Promise<Hit[]> {
+  const proven = await connection.state.read(
+    found.map(({ recordId }) => stateKeys.record(recordId)),
+    options,
+  );
+  return found.flatMap(({ recordId, lane }) => {
+    const record = readRecord(proven.get, recordId);
+    // Replaced by its device since the index was read: what took its place is found by the next search.
+    if (!record) return [];
+    if (!equalBytes(record.patient, patient) || !equalBytes(record.writer, lane.writer)) {
+      throw new ClientError('proof-invalid', { what: 'an index entry without its record' });
+    }
+    return record.erasedHeight === null ? [hitOf(record, lane.compartment.name)] : [];
+  });
+}
+
+/** What the ledger says of a record, with the compartment in which whoever asks has found it. */
+export function hitOf(
+  { id, patient, header, writer, sequence, previous, amendedBy, height, timeMs }: RecordEntry,
+  compartment: CompartmentName,
+): Hit {
+  return {
+    recordId: id,
+    patient,
+    header,
+    writer,
+    sequence,
+    previous,
+    amendedBy,
+    height,
+    timeMs,
+    compartment,
+  };
+}

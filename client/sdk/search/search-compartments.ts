@@ -1,0 +1,36 @@
+import { bytesOfWords, indexKeysOf, LANE_KEY_WORDS } from '#crypto/words';
+import { ClientError } from '#node/api';
+import type { KeyringContents } from '../keyring/contents.ts';
+import { isWiped } from '../keyring/merge-seeds.ts';
+import type { SearchPlace } from './search.ts';
+import type { SearchSeed } from './tag-match.ts';
+
+/**
+ * The seeds of these categories, newest generation first: with them every month of a life can be searched.
+ * `serial`: that of the keyring which they are from. @throws ClientError `no-keys`
+ */
+export function seedsOf(
+  { seeds }: KeyringContents,
+  categories: readonly string[],
+  serial: number,
+): SearchSeed[] {
+  const wanted = seeds.filter(({ category }) => categories.includes(category));
+  if (wanted.some(({ seed }) => isWiped(seed))) throw new ClientError('no-keys');
+  const newest = new Map<string, number>();
+  for (const { category, generation } of wanted)
+    newest.set(category, Math.max(generation, newest.get(category) ?? 0));
+  return wanted
+    .map((seed) => ({ ...seed, serial: serial - (newest.get(seed.category) ?? 0) + seed.generation }))
+    .toSorted((a, b) => b.generation - a.generation);
+}
+
+/** What it takes to search these periods in every generation: no key that opens, which would cost a multiplication each. */
+export function placesIn(seeds: readonly SearchSeed[], periods: readonly string[]): SearchPlace[] {
+  return seeds.flatMap((seed) => {
+    const keys = indexKeysOf(seed, periods);
+    return periods.map((period, i) => ({
+      name: { category: seed.category, generation: seed.generation, period },
+      ix: bytesOfWords(keys.subarray(i * LANE_KEY_WORDS, (i + 1) * LANE_KEY_WORDS)),
+    }));
+  });
+}

@@ -1,0 +1,36 @@
+/** Reasons why a search can miss records however often it is repeated. */
+import { readLane, readRecord, readWriters, stateKeys } from '#consensus/ledger';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { SearchResult } from './search.ts';
+
+/**
+ * - `keys-missing`: the record has entries that none of the searcher's keys list.
+ * - `share-outdated`: records were written under keys that the grant does not reach.
+ * - `not-shared`: some of the categories or months that were named are outside the grant.
+ */
+export type SearchGap = 'keys-missing' | 'share-outdated' | 'not-shared';
+
+export const withGap = (found: SearchResult, gap: SearchGap): SearchResult => ({
+  ...found,
+  complete: false,
+  gap: found.gap ?? gap,
+});
+
+/** Whether anybody has anchored a record for the patient in or after the block `height`. */
+export async function isWrittenSince(
+  { state }: Connection,
+  patient: Uint8Array,
+  height: number,
+  options: CallOptions,
+): Promise<boolean> {
+  const writers = readWriters((await state.read([stateKeys.writers(patient)], options)).get, patient);
+  const lanes = await state.read(
+    writers.map((writer) => stateKeys.lane(patient, writer)),
+    options,
+  );
+  const newest = writers.flatMap((writer) => readLane(lanes.get, patient, writer)?.lastRecord ?? []);
+  const { get } = await state.read(newest.map(stateKeys.record), options);
+  // A record that is gone was replaced by a newer one just now.
+  return newest.some((id) => (readRecord(get, id)?.height ?? height) >= height);
+}

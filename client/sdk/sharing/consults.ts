@@ -1,0 +1,169 @@
+import {
+  decode,
+  DOMAIN,
+  draftKeys,
+  draftSlot,
+  encode,
+  equalBytes,
+  expectInteger,
+  expectMap,
+  expectText,
+  fromBase64Url,
+  fromHex,
+  hash,
+  openBox,
+  sealBox,
+  toBase64Url,
+  toHex,
+  utf8,
+} from '#crypto';
+import { readFormerKeys, readGrant, readPerson, stateKeys } from '#consensus/ledger';
+import type { Person } from '#consensus/ledger';
+import { withOneOf } from '../key-rotation/former-keys.ts';
+import { ADVICE_BOX_BYTES_MAX, ADVICE_LENGTH_MAX, adviceNotesSchema, adviceThreadsSchema } from '#node/api';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** A grant under which something was written: the node's word. */
+export interface AdviceThread {
+  readonly grant: Uint8Array;
+  readonly patient: Uint8Array;
+  /** The reader gave the grant. */
+  readonly isIssuer: boolean;
+  /** Notes of the other since the reader last fetched them. */
+  readonly unread: number;
+}
+
+export interface AdviceNote {
+  readonly id: Uint8Array;
+  readonly isOwn: boolean;
+  /** Null when it does not open: it was sealed to former keys of the reader, or is not of whom it is said to be. */
+  readonly said: { readonly text: string; readonly timeMs: number } | null;
+}
+
+/** Texts are padded to a multiple of so many bytes. */
+const STEP_BYTES = 1024;
+
+/** One of the two, with every key that has signed for them since the grant was given. */
+type Party = Person & { readonly signKeys: readonly Uint8Array[] };
+
+/**
+ * What the issuer of a grant and the doctor who was given it write to each other. Each note is sealed to the reader and signed
+ * by who wrote it; the homes of the two keep it, and neither the ledger nor the patient's list has a word of it.
+ */
+export class Advice {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  async threads(options: CallOptions = {}): Promise<AdviceThread[]> {
+    const request = { method: 'GET', path: '/advice' } as const;
+    const { threads } = await this.#connection.api.json(request, adviceThreadsSchema, options);
+    return threads.map((one) => ({ ...one, grant: fromHex(one.grant), patient: fromHex(one.patient) }));
+  }
+
+  /**
+   * The oldest first; they count as read from then on. A node can keep one back, and can neither read nor forge one.
+   * @throws ClientError `not-found` unless the reader gave the grant or was given it
+   */
+  async read(grant: Uint8Array, options: CallOptions = {}): Promise<AdviceNote[]> {
+    const { me, other } = await this.#parties(grant, options);
+    const request = { method: 'POST', path: '/advice/read', json: { grant: toHex(grant) } } as const;
+    const { notes } = await this.#connection.api.json(request, adviceNotesSchema, options);
+    // A node that gives one twice has it count once.
+    return [...new Map(notes.map((one) => [one.note, one])).values()].map(({ note, isOwn, box }) => {
+      const id = fromHex(note);
+      return { id, isOwn, said: this.#open({ grant, id, from: isOwn ? me : other }, box) };
+    });
+  }
+
+  /**
+   * Resolves when the homes of both have it on their disks. `after`: the newest note that the writer has seen; the same text
+   * after the same note is one note, so it can be sent again when no answer came.
+   * @throws ClientError `input-invalid` for no text or too much; `not-found` as `read`; a refusal of the node when the grant is
+   * over, or the other's home is out of reach
+   */
+  async send(
+    init: { readonly grant: Uint8Array; readonly text: string; readonly after?: Uint8Array | undefined },
+    options: CallOptions = {},
+  ): Promise<void> {
+    const { grant, text, after = new Uint8Array(0) } = init;
+    if (text === '' || text.length > ADVICE_LENGTH_MAX)
+      throw new ClientError('input-invalid', { what: 'message' });
+    const { api, backend, keys } = this.#connection;
+    const { me, other } = await this.#parties(grant, options);
+    const id = draftSlot(draftKeys(keys.root, keys.id), `advice ${toHex(grant)} ${toHex(after)} ${text}`);
+    const padding = new Uint8Array(STEP_BYTES - (utf8(text).length % STEP_BYTES));
+    const plaintext = encode({ version: 1, text, timeMs: Date.now(), padding });
+    const sealTo = (to: Person): string =>
+      toBase64Url(
+        sealBox(backend, {
+          sender: { id: keys.id, secretKey: keys.sign.secretKey },
+          recipientSeal: to.keys.seal,
+          context: this.#contextOf({ grant, id, from: me }, to.id),
+          plaintext,
+        }),
+      );
+    const json = { grant: toHex(grant), note: toHex(id), box: sealTo(other), copy: sealTo(me) };
+    await api.bytes({ method: 'POST', path: '/advice', json }, 1024, options);
+  }
+
+  /** Proven: a node does not choose to whose key a note is sealed. */
+  async #parties(grant: Uint8Array, options: CallOptions): Promise<{ me: Party; other: Party }> {
+    const { keys, state } = this.#connection;
+    const found = readGrant((await state.read([stateKeys.grant(grant)], options)).get, grant);
+    const two = found === undefined ? [] : [found.issuer, found.delegate];
+    const otherId = two.find((id) => !equalBytes(id, keys.id));
+    if (found === undefined || otherId === undefined || !two.some((id) => equalBytes(id, keys.id)))
+      throw new ClientError('not-found', { what: 'grant' });
+    const wanted = two.flatMap((id) => [stateKeys.person(id), stateKeys.keyHistory(id)]);
+    const { get } = await state.read(wanted, options);
+    const partyOf = (id: Uint8Array): Party => {
+      const person = readPerson(get, id);
+      if (person === undefined) throw new ClientError('not-found', { what: 'person' });
+      const former = readFormerKeys(get, id).filter(({ untilHeight }) => untilHeight >= found.height);
+      return { ...person, signKeys: [person.keys.sign, ...former.map(({ sign }) => sign)] };
+    };
+    return { me: partyOf(keys.id), other: partyOf(otherId) };
+  }
+
+  #contextOf({ grant, id, from }: NotePlace, to: Uint8Array): Uint8Array {
+    return hash(DOMAIN.message, this.#connection.chainId, from.id, to, grant, id);
+  }
+
+  #open(place: NotePlace, box: string): AdviceNote['said'] {
+    const { backend, keys } = this.#connection;
+    const sealed = {
+      senderId: place.from.id,
+      recipient: keys.seal,
+      context: this.#contextOf(place, keys.id),
+    };
+    try {
+      const plaintext = withOneOf(place.from.signKeys, (senderPublicKey) =>
+        openBox(backend, { ...sealed, senderPublicKey, box: fromBase64Url(box) }),
+      );
+      const fields = ['version', 'text', 'timeMs', 'padding'] as const;
+      const map = expectMap(decode(plaintext, ADVICE_BOX_BYTES_MAX), fields, 'advice');
+      expectInteger(map.version, 1, 1, 'version');
+      return {
+        text: expectText(map.text, ADVICE_BOX_BYTES_MAX, 'text'),
+        timeMs: expectInteger(map.timeMs, 0, TIME_MS_MAX, 'time'),
+      };
+    } catch {
+      // One that is spoilt hides no other.
+      return null;
+    }
+  }
+}
+
+/** The last moment that a `Date` has. */
+const TIME_MS_MAX = 8.64e15;
+
+interface NotePlace {
+  readonly grant: Uint8Array;
+  readonly id: Uint8Array;
+  readonly from: Party;
+}

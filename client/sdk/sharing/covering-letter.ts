@@ -1,0 +1,63 @@
+import { ClientError } from '#node/api';
+
+/**
+ * What an issuer tells the delegate: whose records these are, and what to do. It is sealed together with the terms, in the
+ * keywords for which they always have room: nobody else reads it, or sees that there is one.
+ */
+export interface CoveringLetter {
+  /** As a list names the patient: `KELLER, Pia`. */
+  readonly patient: string;
+  /** `YYYY-MM-DD`, or less of it. */
+  readonly born: string;
+  readonly message: string;
+  /** Hex id of the first grant, when a share was too large for one. */
+  readonly partOf: string;
+}
+
+export const LETTER_MESSAGE_LENGTH_MAX = 700;
+const NAME_LENGTH_MAX = 120;
+/** Of the 256 bytes of a keyword: room for the name of the field, and for a letter that does not fit any more. */
+const PIECE_BYTES_MAX = 240;
+const FIELDS = ['patient', 'born', 'partOf', 'message'] as const;
+
+/**
+ * A letter as keywords of the terms; 16 of them hold the longest one.
+ * @throws ClientError `input-invalid` when the message is too long
+ */
+export function keywordsOfLetter(letter: Partial<CoveringLetter>): string[] {
+  if ((letter.message ?? '').length > LETTER_MESSAGE_LENGTH_MAX)
+    throw new ClientError('input-invalid', { what: 'message too long' });
+  const fields = { ...letter, patient: letter.patient?.slice(0, NAME_LENGTH_MAX) };
+  return FIELDS.flatMap((field) => piecesOf(fields[field] ?? '').map((piece) => `${field}:${piece}`));
+}
+
+/** The letter in the keywords of opened terms; texts are empty where the issuer said nothing. */
+export function letterIn(keywords: readonly string[]): CoveringLetter {
+  const textOf = (field: (typeof FIELDS)[number]): string =>
+    keywords
+      .filter((keyword) => keyword.startsWith(`${field}:`))
+      .map((keyword) => keyword.slice(field.length + 1))
+      .join('');
+  return {
+    patient: textOf('patient'),
+    born: textOf('born'),
+    message: textOf('message'),
+    partOf: textOf('partOf'),
+  };
+}
+
+/** Cut between letters, never within one. */
+function piecesOf(text: string): string[] {
+  const pieces: string[] = [];
+  let bytes = PIECE_BYTES_MAX;
+  for (const letter of text) {
+    const size = new TextEncoder().encode(letter).length;
+    if (bytes + size > PIECE_BYTES_MAX) {
+      pieces.push('');
+      bytes = 0;
+    }
+    pieces[pieces.length - 1] += letter;
+    bytes += size;
+  }
+  return pieces;
+}

@@ -1,0 +1,307 @@
+/** Makes grants, and extends running ones to later key generations (SCHEME 5). */
+import {
+  createGrant,
+  equalBytes,
+  GRANT_NONCE_BYTES,
+  GRANT_REKEYS_MAX,
+  grantIdOf,
+  openCondition,
+  sealCondition,
+} from '#crypto';
+import type { CompartmentName, CreateGrantInit, GrantCondition } from '#crypto';
+import {
+  GRANT_EXTENSIONS_MAX,
+  GRANT_PARTS_MAX,
+  grantThresholdLeast,
+  inChargeKeys,
+  inChargeOf,
+  nextExtensionOf,
+  readerKeys,
+  readGrant,
+  readPerson,
+  readRecoveredHeight,
+  readRunningGrant,
+  readRunningGrants,
+  recoveredKeys,
+  RULES,
+  rulesAt,
+  RUNNING_GRANTS_MAX,
+  stateKeys,
+  trustedSince,
+  wasGivenKeys,
+} from '#consensus/ledger';
+import type { Grant, GrantCreateBody, Person, RunningGrant } from '#consensus/ledger';
+import { CATEGORIES, monthsBetween } from '#client/clinical';
+import { ClientError, isLedgerRefusal } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { Consortium } from '../consortium/consortium.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { newestSeed } from '../keyring/merge-seeds.ts';
+import { keywordsOfLetter } from './covering-letter.ts';
+import { compartmentsOfGeneration, compartmentsUpTo } from './grant-compartments.ts';
+import { keywordOfCoverage } from './grant-coverage.ts';
+import type { GrantInit } from './sharing.ts';
+import type { Submitted } from '../ledger/submission.ts';
+
+/** The purpose whose grants follow new generations unless the issuer says otherwise. */
+const TREATMENT = 'TREAT';
+/** The category whose seed seals conditions. Delegates get compartments of it, never the seed. */
+const CONDITION_CATEGORY = 'administrative';
+/** A date begins this much earlier in the easternmost time zone. */
+const ZONE_AHEAD_MS = 14 * 3_600_000;
+
+interface Draft extends Pick<CreateGrantInit, 'patient' | 'terms' | 'nonce' | 'padTo'> {
+  readonly delegate: Person;
+  readonly names: readonly CompartmentName[];
+  /** Given the least that the ledger takes and the number of members. */
+  readonly threshold: (least: number, members: number) => number;
+}
+
+/** The months that records written from `nowMs` until `expiresAtMs` can be dated in. */
+export function monthsUntil(nowMs: number, expiresAtMs: number): string[] {
+  const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
+  return monthsBetween(monthOf(nowMs), monthOf(Math.max(nowMs, expiresAtMs + ZONE_AHEAD_MS)));
+}
+
+export class GrantIssuer {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+
+  constructor(connection: Connection, keyrings: Keyrings) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+  }
+
+  /** See `Sharing.grant`. */
+  async issue(init: GrantInit, options: CallOptions): Promise<Submitted & { grant: Uint8Array }> {
+    const { backend, keys, submission, vault } = this.#connection;
+    const { patient, expiresAtMs, purpose } = init;
+    const keywords = keywordsOfLetter(init.letter ?? {});
+    const mine = await this.#keyrings.loadToSeal(patient, options);
+    const delegate = await this.#keyrings.person(init.delegate, options);
+    // A category that gets its first record later needs its seed now.
+    if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, CATEGORIES);
+    if (!mine.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
+    const { condition, seed } = await this.#plan(init, options);
+    const serial = this.#keyrings.kitSerial(patient);
+    const { names, emptyAtHeight } = await compartmentsUpTo(
+      this.#connection,
+      this.#keyrings,
+      { patient, condition, serial },
+      options,
+    );
+    if (names.length === 0) throw new ClientError('no-access', { what: 'no seed' });
+    const parts = Math.ceil(names.length / GRANT_REKEYS_MAX);
+    const partsMax = seed === undefined ? 1 : GRANT_PARTS_MAX;
+    if (parts > partsMax)
+      throw new ClientError('input-invalid', {
+        what: `more than ${partsMax * GRANT_REKEYS_MAX} compartments`,
+      });
+    const nonce = backend.random(GRANT_NONCE_BYTES);
+    const grant = grantIdOf(keys.id, patient, nonce);
+    const [link] =
+      seed === undefined
+        ? []
+        : await this.#connection.blocks.put(
+            [{ codec: 'raw', bytes: sealCondition(backend, { seed, grantId: grant }, condition) }],
+            options,
+          );
+    const sealed = await this.#seal(
+      {
+        patient,
+        delegate,
+        nonce,
+        names: names.slice(0, GRANT_REKEYS_MAX),
+        threshold: (least) => init.threshold ?? least,
+        terms: { purpose, expiresAtMs, keywords: [...keywords, keywordOfCoverage(serial, emptyAtHeight)] },
+      },
+      options,
+    );
+    const running = link === undefined ? {} : { running: { condition: link, serial, parts } };
+    const body = { ...sealed, expiresAtMs, request: init.request ?? null, ...running };
+    const submitted = await submission.submit('grant.create', body, options);
+    vault.grants.push({
+      grant,
+      patient,
+      categories: [...init.categories],
+      months: [...(condition[0]?.months ?? [])],
+    });
+    // The grant stands. If its other parts fail, the next writer adds them, and until then the delegate's searches say so.
+    if (parts > 1) await this.#extend(grant, options).catch(ignoreClientError);
+    return { ...submitted, grant };
+  }
+
+  /** The condition of a new grant and, if it is to run, the seed that seals it. */
+  async #plan(
+    init: GrantInit,
+    options: CallOptions,
+  ): Promise<{ condition: GrantCondition; seed?: Uint8Array }> {
+    const { genesis, state } = this.#connection;
+    const { patient, categories, includeNew } = init;
+    const further = init.further ?? [];
+    if (!(includeNew ?? init.purpose === TREATMENT)) return { condition: [init, ...further] };
+    const { get, header, height } = await state.read(
+      [stateKeys.rules(), stateKeys.runningGrants(patient)],
+      options,
+    );
+    // Block time stands still in a quiet network.
+    const nowMs = Math.max(header?.time ?? genesis.timeMs, this.#connection.clock.now());
+    const ahead = includeNew === true ? monthsUntil(nowMs, init.expiresAtMs) : [];
+    const condition = [{ categories, months: [...new Set([...init.months, ...ahead])] }, ...further];
+    const isFull = readRunningGrants(get, patient, nowMs).length >= RUNNING_GRANTS_MAX;
+    if (rulesAt(get, height + 1) < RULES.runningGrants || (isFull && includeNew !== true))
+      return { condition };
+    const newest = newestSeed(this.#keyrings.remembered(patient).seeds, CONDITION_CATEGORY);
+    return newest === undefined ? { condition } : { condition, seed: newest.seed };
+  }
+
+  /** See `Sharing.running`. */
+  async running(patient: Uint8Array, options: CallOptions): Promise<Uint8Array[]> {
+    const listed = await this.#listed(patient, options);
+    const all = await Promise.all(listed.map(({ grant }) => this.#extensible(grant, options)));
+    return all.flatMap((one) => (one === undefined ? [] : [one.grant.id]));
+  }
+
+  async #listed(patient: Uint8Array, options: CallOptions): Promise<ReturnType<typeof readRunningGrants>> {
+    const { genesis, state } = this.#connection;
+    const { get, header } = await state.read([stateKeys.runningGrants(patient)], options);
+    return readRunningGrants(get, patient, header?.time ?? genesis.timeMs);
+  }
+
+  /** Extends every running grant of a patient that lacks a generation. One that cannot be extended holds up no other. */
+  async extendAll(patient: Uint8Array, options: CallOptions): Promise<void> {
+    for (const { grant, nextSerial } of await this.#listed(patient, options)) {
+      if (nextSerial <= this.#keyrings.kitSerial(patient))
+        await this.#extend(grant, options).catch(ignoreClientError);
+    }
+  }
+
+  async #extend(id: Uint8Array, options: CallOptions): Promise<void> {
+    const rounds = new Map<number, readonly CompartmentName[]>();
+    for (;;) {
+      const found = await this.#extensible(id, options);
+      if (found === undefined) return;
+      const { grant, running, delegate } = found;
+      const { patient, expiresAtMs } = grant;
+      const { serial, part } = nextExtensionOf(running);
+      if (serial > this.#keyrings.kitSerial(patient)) return;
+      const round = rounds.get(serial) ?? (await this.#round(grant, running, serial, options));
+      rounds.set(serial, round);
+      const size = grant.rekeys.length;
+      const names = round.slice(part * size, (part + 1) * size);
+      const sealed = await this.#seal(
+        {
+          patient,
+          delegate,
+          // A part with nothing to add repeats a compartment, so that nodes see the same in every round.
+          names: names.length > 0 ? names : round.slice(0, 1),
+          padTo: size,
+          threshold: (least, members) => Math.min(members, Math.max(least, grant.threshold)),
+          terms: { purpose: '', expiresAtMs },
+        },
+        options,
+      );
+      try {
+        const body = { grant: id, position: running.extensions.length, ...sealed };
+        await this.#connection.submission.submit('grant.extend', body, options);
+      } catch (error) {
+        // Another reader is extending it.
+        if (isLedgerRefusal(error, 'sequence-wrong')) return;
+        throw error;
+      }
+    }
+  }
+
+  /** A running grant that the ledger would let a reader extend. */
+  async #extensible(
+    id: Uint8Array,
+    options: CallOptions,
+  ): Promise<{ grant: Grant; running: RunningGrant; delegate: Person } | undefined> {
+    const { genesis, state } = this.#connection;
+    const first = await state.read([stateKeys.grant(id), stateKeys.runningGrant(id)], options);
+    const [grant, running] = [readGrant(first.get, id), readRunningGrant(first.get, id)];
+    if (grant === undefined || running === undefined || grant.revokedHeight !== null) return undefined;
+    const { patient, issuer } = grant;
+    if (running.extensions.length >= GRANT_EXTENSIONS_MAX) return undefined;
+    // Checked here as well as by the ledger, because the terms are stored on a node before the ledger is asked.
+    const { get, header } = await state.read(
+      [
+        stateKeys.person(grant.delegate),
+        ...recoveredKeys(grant.delegate),
+        ...inChargeKeys(patient),
+        ...readerKeys(patient, issuer),
+      ],
+      options,
+    );
+    const nowMs = header?.time ?? genesis.timeMs;
+    const delegate = readPerson(get, grant.delegate);
+    const isBacked =
+      equalBytes(issuer, patient) ||
+      (inChargeOf(get, patient, nowMs).some((one) => equalBytes(one, issuer)) &&
+        wasGivenKeys(get, patient, issuer, nowMs));
+    if (grant.height < trustedSince(get, patient)) return undefined;
+    const isServed = delegate?.status === 'active' && readRecoveredHeight(get, delegate.id) < grant.height;
+    return isBacked && isServed && nowMs < grant.expiresAtMs ? { grant, running, delegate } : undefined;
+  }
+
+  /** The compartments of one round. @throws ClientError `record-invalid` when no seed opens the condition */
+  async #round(
+    grant: Grant,
+    running: RunningGrant,
+    serial: number,
+    options: CallOptions,
+  ): Promise<CompartmentName[]> {
+    const { patient, id: grantId } = grant;
+    const box = await this.#connection.blocks.get(running.condition, options);
+    const condition = this.#keyrings
+      .remembered(patient)
+      .seeds.filter(({ category }) => category === CONDITION_CATEGORY)
+      .map(({ seed }) => openCondition({ seed, grantId }, box))
+      .find((opened) => opened !== undefined);
+    if (condition === undefined) throw new ClientError('record-invalid', { what: 'condition' });
+    const wanted = { patient, condition, serial };
+    const names = serial === running.serial ? [] : compartmentsOfGeneration(this.#keyrings, wanted);
+    // A generation that nobody gave this client must not hold up later ones. The delegate sees that it is missing.
+    if (names.length > 0) return names;
+    return (await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options)).names;
+  }
+
+  /** Makes a grant and stores its boxes. */
+  async #seal(
+    draft: Draft,
+    options: CallOptions,
+  ): Promise<Omit<GrantCreateBody, 'expiresAtMs' | 'request' | 'running'>> {
+    const { backend, genesis, keys, blocks } = this.#connection;
+    const { patient, delegate, names, ...rest } = draft;
+    const compartments = names.flatMap((name) => this.#keyrings.compartment(patient, name) ?? []);
+    if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
+    const members = await new Consortium(this.#connection).members(options);
+    const nodes = members.map(({ id, index, sealKey }) => ({ id, index, seal: sealKey }));
+    const threshold = draft.threshold(grantThresholdLeast(genesis, members.length), members.length);
+    const made = createGrant(backend, {
+      ...rest,
+      issuer: keys,
+      patient,
+      delegate: delegate.keys,
+      compartments,
+      threshold,
+      nodes,
+    });
+    const boxes = [...made.nodeShares.map(({ box }) => box), made.terms];
+    const links = await blocks.put(
+      boxes.map((bytes) => ({ codec: 'raw', bytes })),
+      options,
+    );
+    const shares = made.nodeShares.flatMap(({ node }, i) => (links[i] ? { node, box: links[i] } : []));
+    const terms = links.at(-1);
+    if (!terms) throw new ClientError('answer-malformed', { what: 'store' });
+    const rekeys = made.rekeys.map(({ X, commitments }) => ({ X, commitments: [...commitments] }));
+    const { nonce, termsCommitment } = made;
+    return { patient, delegate: delegate.id, nonce, threshold, rekeys, shares, terms, termsCommitment };
+  }
+}
+
+function ignoreClientError(error: unknown): void {
+  if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
+}

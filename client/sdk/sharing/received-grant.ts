@@ -1,0 +1,160 @@
+/** A grant as its delegate sees it: opened with its extensions, and with what it does not reach. */
+import { toHex } from '#crypto';
+import type { CompartmentName, GrantTerms } from '#crypto';
+import {
+  nextExtensionOf,
+  readGrant,
+  readKitSerial,
+  readKitSince,
+  readRunningGrant,
+  stateKeys,
+} from '#consensus/ledger';
+import type { Grant, RunningGrant } from '#consensus/ledger';
+import { readEach } from '../ledger/counted-list.ts';
+import { isWrittenSince } from '../search/search-gaps.ts';
+import { ClientError } from '#node/api';
+import { mapConcurrently } from '../transport/concurrency.ts';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { compartmentText } from './grant-compartments.ts';
+import { coverageIn } from './grant-coverage.ts';
+import { openGrantTerms } from './grant-terms.ts';
+
+/** One grant on the ledger with its opened terms. */
+export interface GrantPart {
+  readonly grant: Grant;
+  readonly terms: GrantTerms;
+}
+
+/** A grant to this person. `terms` lists the compartments of all parts; each `rekey` counts within its own part. */
+export interface ReceivedGrant extends GrantPart {
+  /** The grant itself, then its extensions. */
+  readonly parts: readonly GrantPart[];
+  /** Whether it follows the patient's key generations. */
+  readonly isRunning: boolean;
+}
+
+export class ReceivedGrants {
+  readonly #connection: Connection;
+  /** Opened grants and extensions, by id (hex). Their terms never change. */
+  readonly #opened = new Map<string, GrantPart>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** @throws ClientError `not-found`, `record-invalid` */
+  async open(id: Uint8Array, options: CallOptions): Promise<ReceivedGrant> {
+    return (await this.#open(id, options)).received;
+  }
+
+  /** As `open`, and whether records may exist in its categories and months that it does not open. */
+  async openToSearch(
+    id: Uint8Array,
+    options: CallOptions,
+  ): Promise<ReceivedGrant & { mayMissRecords: () => Promise<boolean> }> {
+    const { received, running, isWhole } = await this.#open(id, options);
+    const mayMissRecords = async (): Promise<boolean> => {
+      if (!isWhole) return true;
+      const next = running === undefined ? undefined : nextExtensionOf(running).serial;
+      // The first round holds the past as well.
+      if (running !== undefined && next === running.serial) return true;
+      const since = await this.#uncoveredSince(received, next, options);
+      return (
+        since !== undefined &&
+        (await isWrittenSince(this.#connection, received.grant.patient, since, options))
+      );
+    };
+    return { ...received, mayMissRecords };
+  }
+
+  /** The height at which the first generation began that the grant does not cover; undefined when it covers all. */
+  async #uncoveredSince(
+    { grant, terms }: GrantPart,
+    nextSerial: number | undefined,
+    options: CallOptions,
+  ): Promise<number | undefined> {
+    const { state } = this.#connection;
+    const { patient } = grant;
+    const current = readKitSerial((await state.read([stateKeys.kits(patient)], options)).get, patient);
+    const { serial } = coverageIn(terms.keywords);
+    const first = nextSerial ?? (serial === undefined ? current : serial + 1);
+    if (first > current) return undefined;
+    const since = readKitSince(
+      (await state.read([stateKeys.kitSince(patient, first)], options)).get,
+      patient,
+      first,
+    );
+    if (nextSerial !== undefined || serial !== undefined) return since;
+    // A grant of an earlier release names no serial: it covers the generations that began before it.
+    return since !== undefined && since >= grant.height ? grant.height : undefined;
+  }
+
+  async #open(
+    id: Uint8Array,
+    options: CallOptions,
+  ): Promise<{ received: ReceivedGrant; running: RunningGrant | undefined; isWhole: boolean }> {
+    const { get } = await this.#connection.state.read(
+      [stateKeys.grant(id), stateKeys.runningGrant(id)],
+      options,
+    );
+    const [grant, running] = [readGrant(get, id), readRunningGrant(get, id)];
+    if (!grant) throw new ClientError('not-found', { what: 'grant', id: toHex(id) });
+    const root = { grant, terms: (await this.#part(grant, options)).terms };
+    const all = [root, ...(await this.#extensions(running?.extensions ?? [], options))];
+    const parts = all.filter((part) => part !== undefined);
+    const listed = parts.flatMap(({ terms }) => terms.compartments);
+    const compartments = [
+      ...Map.groupBy(listed, ({ compartment }) => compartmentText(compartment.name)).values(),
+    ].flatMap((same) => same.slice(0, 1));
+    const received = {
+      grant,
+      terms: { ...root.terms, compartments },
+      parts,
+      isRunning: running !== undefined,
+    };
+    return { received, running, isWhole: running === undefined || areRoundsWhole(all, running.parts) };
+  }
+
+  /** Undefined in the place of one whose terms do not open: whoever made it cannot spoil the rest. */
+  async #extensions(ids: readonly Uint8Array[], options: CallOptions): Promise<(GrantPart | undefined)[]> {
+    const fresh = ids.filter((id) => !this.#opened.has(toHex(id)));
+    const grants = await readEach(this.#connection, fresh, stateKeys.grant, readGrant, options);
+    await mapConcurrently(grants, (grant) =>
+      this.#part(grant, options).catch((error: unknown) => {
+        if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+      }),
+    );
+    return ids.map((id) => this.#opened.get(toHex(id)));
+  }
+
+  async #part(grant: Grant, options: CallOptions): Promise<GrantPart> {
+    const name = toHex(grant.id);
+    const part = this.#opened.get(name) ?? {
+      grant,
+      terms: await openGrantTerms(this.#connection, grant, options),
+    };
+    this.#opened.set(name, part);
+    return part;
+  }
+}
+
+/** Whether every finished round has each category and month of the first, one generation further than the round before. */
+function areRoundsWhole(parts: readonly (GrantPart | undefined)[], partsPerRound: number): boolean {
+  const namesIn = (round: number): CompartmentName[] =>
+    parts
+      .slice(round * partsPerRound, (round + 1) * partsPerRound)
+      .flatMap((part) => part?.terms.compartments.map(({ compartment }) => compartment.name) ?? []);
+  const first = namesIn(0);
+  const newest = new Map<string, number>();
+  for (const { category, generation } of first)
+    newest.set(category, Math.max(generation, newest.get(category) ?? 0));
+  const finished = Math.floor(parts.length / partsPerRound);
+  for (let round = 1; round < finished; round += 1) {
+    const given = new Set(namesIn(round).map(compartmentText));
+    const isGiven = (name: CompartmentName): boolean =>
+      given.has(compartmentText({ ...name, generation: (newest.get(name.category) ?? 0) + round }));
+    if (!first.every(isGiven)) return false;
+  }
+  return !parts.slice(0, partsPerRound).includes(undefined);
+}

@@ -1,0 +1,334 @@
+import { toHex } from '#crypto';
+import type { CID, CompartmentName } from '#crypto';
+import { ACCESS_ITEMS_MAX, readGrant, stateKeys } from '#consensus/ledger';
+import type { Grant, GrantRequest } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { readEach, readList } from '../ledger/counted-list.ts';
+import type { Newest, NewestOptions } from '../ledger/newest-items.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import type { Selection } from '../records/records.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import { search, SEARCH_WINDOW_MS } from '../search/search.ts';
+import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
+import type { CoveringLetter } from './covering-letter.ts';
+import { openSharedEach, openSharedHits } from './open-shared.ts';
+import type { SharedHits, SharedOpening } from './open-shared.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import { newestRequests } from './access-requests.ts';
+import type { RequestWay } from './access-requests.ts';
+import { openNote, storeNote } from './sealed-note.ts';
+import { withGap } from '../search/search-gaps.ts';
+import { compartmentText } from './grant-compartments.ts';
+import { coverageIn } from './grant-coverage.ts';
+import { GrantIssuer } from './grant-issuer.ts';
+import { ReceivedGrants } from './received-grant.ts';
+import type { GrantPart, ReceivedGrant } from './received-grant.ts';
+
+export interface GrantInit extends Selection {
+  readonly delegate: Uint8Array;
+  readonly expiresAtMs: number;
+  /** Sealed to the delegate; for instance a v3-ActReason code. */
+  readonly purpose: string;
+  /**
+   * `true`: the grant also covers the months from now until it expires, and follows the patient's keys when they are renewed.
+   * `false`: it does neither, so it stops reaching new records at the next renewal. By default a grant with the purpose `TREAT`
+   * follows the keys within the months that were named, and any other does not.
+   *
+   * Following the keys needs version 4 of the ledger's rules, and lasts while the issuer is in charge of the patient.
+   */
+  readonly includeNew?: boolean;
+  /** t; default the ledger's least threshold, q(n). */
+  readonly threshold?: number;
+  /** The request that this answers. */
+  readonly request?: Uint8Array;
+  /** Some of it in other months as well, as allergies that began long ago. */
+  readonly further?: readonly Omit<Selection, 'patient'>[];
+  /** For the delegate alone. */
+  readonly letter?: Partial<CoveringLetter>;
+}
+
+/** Conditional sharing (SCHEME 5): requests, grants, revocations, and reading what was shared. */
+export class Sharing {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+  /** When searches under a grant (hex id) were announced last. */
+  readonly #announced = new Map<string, number>();
+  readonly #issuer: GrantIssuer;
+  readonly #received: ReceivedGrants;
+
+  constructor(connection: Connection, keyrings: Keyrings) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+    this.#issuer = new GrantIssuer(connection, keyrings);
+    this.#received = new ReceivedGrants(connection);
+    keyrings.afterRenewal((patient, options) => this.#issuer.extendAll(patient, options));
+  }
+
+  /** Asks the patient or a custodian; the message is sealed to whom is asked. `request` is the id to answer. */
+  async requestAccess(
+    init: { patient: Uint8Array; to: Uint8Array; message?: string },
+    options: CallOptions = {},
+  ): Promise<Submitted & { request: Uint8Array }> {
+    const { patient, to, message } = init;
+    let link: CID | null = null;
+    if (message !== undefined) {
+      link = await storeNote(this.#connection, message, await this.#keyrings.person(to, options), options);
+    }
+    const submitted = await this.#connection.submission.submit(
+      'grant.request',
+      { patient, to, message: link },
+      options,
+    );
+    return { ...submitted, request: submitted.hash };
+  }
+
+  /** Requests that were addressed to this person, answered ones too. */
+  async requests(options: CallOptions = {}): Promise<GrantRequest[]> {
+    return await this.#allRequests('received', options);
+  }
+
+  /** Requests that this person sent, answered ones too. */
+  async sent(options: CallOptions = {}): Promise<GrantRequest[]> {
+    return await this.#allRequests('sent', options);
+  }
+
+  async #allRequests(way: 'received' | 'sent', options: CallOptions): Promise<GrantRequest[]> {
+    return (
+      await this.newestRequests(way, { ...options, limit: Number.POSITIVE_INFINITY })
+    ).entries.toReversed();
+  }
+
+  /** The newest requests that this person got or sent, answered ones too. */
+  async newestRequests(way: RequestWay, options: NewestOptions = {}): Promise<Newest<GrantRequest>> {
+    return await newestRequests(this.#connection, way, options);
+  }
+
+  /** Why a request of this person was refused; undefined when no reason was given. */
+  async refusal(request: GrantRequest, options: CallOptions = {}): Promise<string | undefined> {
+    if (!request.reason) return undefined;
+    return await this.#note(request.reason, request.to, options);
+  }
+
+  /** What the requester wrote; undefined when nothing. */
+  async message(request: GrantRequest, options: CallOptions = {}): Promise<string | undefined> {
+    if (!request.message) return undefined;
+    return await this.#note(request.message, request.from, options);
+  }
+
+  async #note(link: CID, from: Uint8Array, options: CallOptions): Promise<string> {
+    return await openNote(this.#connection, link, await this.#keyrings.person(from, options), options);
+  }
+
+  /** Refuses a request; the reason is sealed to the requester. */
+  async refuseRequest(request: GrantRequest, reason?: string, options: CallOptions = {}): Promise<Submitted> {
+    const recipient = await this.#keyrings.person(request.from, options);
+    const link = reason === undefined ? null : await storeNote(this.#connection, reason, recipient, options);
+    return await this.#connection.submission.submit(
+      'grant.refuse',
+      { request: request.id, reason: link },
+      options,
+    );
+  }
+
+  /**
+   * Grants categories and months to a delegate, in all generations that exist now; see `includeNew` for later ones. Shares go to every institution,
+   * terms to the delegate; the ledger sees neither categories nor months.
+   * @throws ClientError `no-access`, `input-invalid` above 64 compartments, or 2,048 for a grant that follows the keys.
+   */
+  async grant(init: GrantInit, options: CallOptions = {}): Promise<Submitted & { grant: Uint8Array }> {
+    return await this.#issuer.issue(init, options);
+  }
+
+  /** Grants of a patient, revoked and expired ones too. */
+  async grantsOf(patient: Uint8Array, options: CallOptions = {}): Promise<Grant[]> {
+    return await this.#grantsIn('grants-of', patient, options);
+  }
+
+  /** The ids of the patient's grants that will reach what is written after her keys are next renewed. */
+  async running(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
+    return await this.#issuer.running(patient, options);
+  }
+
+  /** Grants to this person. */
+  async received(options: CallOptions = {}): Promise<Grant[]> {
+    return await this.#grantsIn('grants-to', this.#connection.keys.id, options);
+  }
+
+  async #grantsIn(
+    list: 'grants-of' | 'grants-to',
+    owner: Uint8Array,
+    options: CallOptions,
+  ): Promise<Grant[]> {
+    const ids = await readList(this.#connection, list, owner, options);
+    return await readEach(this.#connection, ids, stateKeys.grant, readGrant, options);
+  }
+
+  /**
+   * Ends a grant, or others of the same patient with it: every proxy refuses from that block on. Then a new generation
+   * starts, for what is written afterwards.
+   */
+  async revoke(
+    grantId: Uint8Array,
+    options: CallOptions & { readonly others?: readonly Uint8Array[] } = {},
+  ): Promise<Submitted> {
+    const { patient } = await this.#grant(grantId, options);
+    const { submission } = this.#connection;
+    for (const grant of options.others ?? []) await submission.submit('grant.revoke', { grant }, options);
+    const revoked = await submission.submit('grant.revoke', { grant: grantId }, options);
+    await this.#keyrings.loadToSeal(patient, options);
+    return revoked;
+  }
+
+  /**
+   * Opens the terms of a grant to us and checks them against the ledger: the issuer's signature, the commitment, and
+   * for every compartment that its re-encryption key is one for it (d * C_0 = A).
+   */
+  async open(grantId: Uint8Array, options: CallOptions = {}): Promise<ReceivedGrant> {
+    return await this.#received.open(grantId, options);
+  }
+
+  /**
+   * Says on the ledger that searches under this grant begin, before the first of them and again after an hour: what the
+   * patient sees is that there were some, not how many or what for. Nodes can not tell a search from another read, so
+   * this is the client's word.
+   * @throws ClientError `refused` with the ledger's reason when the grant is over.
+   */
+  async #announceSearch(grantId: Uint8Array, options: CallOptions): Promise<void> {
+    const { clock, submission } = this.#connection;
+    const name = toHex(grantId);
+    const sinceMs = this.#announced.get(name);
+    if (sinceMs !== undefined && clock.now() - sinceMs < SEARCH_WINDOW_MS) return;
+    await submission.submit('access.search', { grant: grantId }, options);
+    this.#announced.set(name, clock.now());
+  }
+
+  /** Search in what a grant covers, narrowed to categories and months if given: the same code as the owner's. It is not
+   * `complete` when some of those are outside the grant, or records were written under keys that the grant does not reach. */
+  async search(
+    init: {
+      grant: Uint8Array;
+      categories?: readonly string[];
+      months?: readonly string[];
+    } & Pick<SearchInit, 'keywords' | 'anyOf' | 'isByPeople' | 'limit' | 'sinceMs' | 'isFirstLook'>,
+    options: CallOptions = {},
+  ): Promise<SearchResult> {
+    const { grant: id, categories, months, ...wanted } = init;
+    const { grant, terms, mayMissRecords } = await this.#received.openToSearch(id, options);
+    const compartments = terms.compartments
+      .map(({ compartment }) => compartment)
+      .filter(({ name }) => categories?.includes(name.category) ?? true)
+      .filter(({ name }) => months?.includes(name.period) ?? true);
+    if (compartments.length === 0) throw new ClientError('no-access', { what: 'outside the grant' });
+    await this.#announceSearch(grant.id, options);
+    const { serial = 0, emptyAtHeight = Number.POSITIVE_INFINITY } = coverageIn(terms.keywords);
+    const found = await search(
+      this.#connection,
+      {
+        ...wanted,
+        patient: grant.patient,
+        compartments,
+        // A writer who was slow to learn of a new generation may have filled a compartment that was left out as empty.
+        isOutOfReach: ({ height, kitSerial }) => height > emptyAtHeight && kitSerial < serial,
+      },
+      options,
+    );
+    // After the search, so that a generation that began meanwhile is seen.
+    if (await mayMissRecords()) return withGap(found, 'share-outdated');
+    // Only an otherwise complete search says `not-shared`, so that a caller who expects that can ignore it.
+    return !found.complete ||
+      isAllShared(
+        compartments.map(({ name }) => name),
+        init,
+      )
+      ? found
+      : withGap(found, 'not-shared');
+  }
+
+  /**
+   * Opens records under a grant, through the proxies of other institutions: one committed access request (the audit
+   * entry), t conversions, combination. Every access yields a receipt. False conversions are found, dropped and named.
+   * `access`: a request of exactly these hits, at most 64, that was committed before; nothing new is asked for then.
+   * @throws ClientError `no-access` outside the grant, `refused` by ledger or node, `not-enough-conversions`.
+   */
+  async openShared(
+    init: { grant: Uint8Array; hits: readonly Hit[]; purpose?: string; access?: Submitted },
+    options: CallOptions = {},
+  ): Promise<SharedOpening> {
+    const received = await this.open(init.grant, options);
+    const { hits, access } = init;
+    if (access && hits.length > ACCESS_ITEMS_MAX)
+      throw new ClientError('input-invalid', { what: 'more hits than one request' });
+    const purpose = init.purpose ?? received.terms.purpose;
+    const batches = byPart(received, hits);
+    if (access && batches.length > 1)
+      throw new ClientError('input-invalid', { what: 'hits of more than one grant' });
+    const opening = await openSharedHits(
+      this.#connection,
+      { batches, purpose, ...(access ? { access } : {}) },
+      options,
+    );
+    const places = new Map(hits.map((hit, i) => [hit, i]));
+    const records = opening.records.toSorted((a, b) => (places.get(a.hit) ?? 0) - (places.get(b.hit) ?? 0));
+    return { ...opening, records };
+  }
+
+  /** As `openShared`, one record after the other: for what is too large to be held together. */
+  async *openSharedEach(
+    init: { grant: Uint8Array; hits: readonly Hit[] },
+    options: CallOptions = {},
+  ): AsyncGenerator<OpenedRecord> {
+    const received = await this.open(init.grant, options);
+    const { purpose } = received.terms;
+    yield* openSharedEach(this.#connection, { batches: inOrder(received, init.hits), purpose }, options);
+  }
+
+  async #grant(id: Uint8Array, options: CallOptions): Promise<Grant> {
+    const proven = await this.#connection.state.read([stateKeys.grant(id)], options);
+    const grant = readGrant(proven.get, id);
+    if (!grant) throw new ClientError('not-found', { what: 'grant', id: toHex(id) });
+    return grant;
+  }
+}
+
+/** Whether each of the named categories is shared in each of the named months. */
+function isAllShared(
+  shared: readonly CompartmentName[],
+  named: { readonly categories?: readonly string[]; readonly months?: readonly string[] },
+): boolean {
+  const byCategory = Map.groupBy(shared, ({ category }) => category);
+  return (named.categories ?? [...byCategory.keys()]).every((category) => {
+    const periods = new Set(byCategory.get(category)?.map(({ period }) => period));
+    return periods.size > 0 && (named.months ?? []).every((month) => periods.has(month));
+  });
+}
+
+/** The part that opens each hit; the grant itself where none does, which then refuses it. */
+function partFinder({ parts, grant, terms }: ReceivedGrant): (hit: Hit) => GrantPart {
+  const places = new Map(
+    parts
+      .toReversed()
+      .flatMap((part) =>
+        part.terms.compartments.map(({ compartment }) => [compartmentText(compartment.name), part] as const),
+      ),
+  );
+  const root = parts[0] ?? { grant, terms };
+  return ({ compartment }) => places.get(compartmentText(compartment)) ?? root;
+}
+
+/** One batch for each part, so that there are as few access requests as possible. */
+const byPart = (received: ReceivedGrant, hits: readonly Hit[]): SharedHits[] =>
+  [...Map.groupBy(hits, partFinder(received))].map(([part, some]) => ({ ...part, hits: some }));
+
+/** Batches that keep the order of the hits. */
+function inOrder(received: ReceivedGrant, hits: readonly Hit[]): SharedHits[] {
+  const partOf = partFinder(received);
+  const batches: (GrantPart & { hits: Hit[] })[] = [];
+  for (const hit of hits) {
+    const [part, last] = [partOf(hit), batches.at(-1)];
+    if (last?.grant === part.grant) last.hits.push(hit);
+    else batches.push({ ...part, hits: [hit] });
+  }
+  return batches;
+}

@@ -1,0 +1,34 @@
+import { toHex } from '#crypto';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { judge, signedAnswer } from './verify-conversion.ts';
+import type { ConvertedAccess, SignedAnswer } from './verify-conversion.ts';
+import { gatherShares } from './collect-shares.ts';
+import type { Gathered } from './collect-shares.ts';
+
+/** Conversions of one access; a lie names the first item that is false. */
+export type ProxyAnswers = Gathered<SignedAnswer, SignedAnswer & { readonly lie: number }>;
+
+/** Asks the proxies of a grant to convert what a committed access names; every proof is checked. */
+export async function collectProxyAnswers(
+  connection: Connection,
+  access: ConvertedAccess,
+  options: CallOptions,
+): Promise<ProxyAnswers> {
+  const { backend } = connection;
+  const question = {
+    path: '/conversions',
+    json: { access: toHex(access.id) },
+    shared: access.grant,
+    judge: (bytes: Uint8Array) => {
+      const answer = signedAnswer(backend, access, bytes);
+      const verdict = answer && judge(backend, access, answer);
+      if (answer === undefined || verdict === undefined || verdict.kind === 'incomplete') return undefined;
+      const { node, index } = answer;
+      return verdict.kind === 'honest'
+        ? { node, index, honest: answer }
+        : { node, lie: { ...answer, lie: verdict.item } };
+    },
+  } as const;
+  return await gatherShares(connection, question, options);
+}

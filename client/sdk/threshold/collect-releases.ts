@@ -1,0 +1,108 @@
+import { CryptoError, equalBytes, openRelease, toHex } from '#crypto';
+import type { Release, ReleaseCapsule, ReleaseContext } from '#crypto';
+import type { EmergencySharing } from '#consensus/ledger';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { answerOfHolder } from './verify-conversion.ts';
+import type { Holder } from './verify-conversion.ts';
+import { answersRequest, decodeReleaseAnswer, verifyReleaseAnswer } from '#node/api';
+import type { ReleaseRequest, UnverifiedRelease } from '#node/api';
+import { demandThreshold, gatherShares } from './collect-shares.ts';
+import type { Gathered } from './collect-shares.ts';
+
+/** A node that put its name to a release which is none: its box holds a false share, or nothing of use. */
+export interface FalseRelease {
+  readonly node: Uint8Array;
+  /** The answer as the node signed it; what is wrong inside shows to the requester alone. */
+  readonly answer: Uint8Array;
+}
+
+export type Releases = Gathered<
+  { readonly release: Release; readonly answer: UnverifiedRelease },
+  FalseRelease
+>;
+
+export interface ReleaseInit {
+  readonly request: ReleaseRequest;
+  readonly sharing: EmergencySharing;
+  /** The institutions of its shares, with the keys that sign their answers. */
+  readonly holders: readonly Holder[];
+  /** The height at which the ledger opened it. */
+  readonly height: number;
+  readonly accessId: Uint8Array;
+  /** What the items of the request stand for, in their order. */
+  readonly capsules: readonly ReleaseCapsule[];
+}
+
+/**
+ * Asks the institutions for their parts. Every share is checked against the commitments on the ledger, every partial
+ * decryption by its proof.
+ * @throws ClientError `not-enough-conversions`; also when the holders shared it again meanwhile: read it again
+ */
+export async function gatherReleases(
+  connection: Connection,
+  init: ReleaseInit,
+  options: CallOptions,
+): Promise<Releases> {
+  const { ground, id, items } = init.request;
+  const question = {
+    path: '/releases',
+    json: {
+      ground,
+      id: toHex(id),
+      items: items.map(({ record, slot }) => ({ record: toHex(record), slot })),
+    },
+    shared: init.sharing,
+    judge: (bytes: Uint8Array) => {
+      const answer = signedRelease(connection, init, bytes);
+      if (answer === undefined) return undefined;
+      const { node, index } = answer;
+      const release = opened(connection, init, answer);
+      return release === undefined
+        ? { node, lie: { node, answer: bytes } }
+        : { node, index, honest: { release, answer } };
+    },
+  } as const;
+  const releases = await gatherShares(connection, question, options);
+  demandThreshold(init.sharing, releases);
+  return releases;
+}
+
+function signedRelease(
+  { backend }: Connection,
+  { request, holders, height, sharing }: ReleaseInit,
+  bytes: Uint8Array,
+): ReturnType<typeof decodeReleaseAnswer> | undefined {
+  return answerOfHolder(holders, {
+    read: () => decodeReleaseAnswer(bytes),
+    isFor: (answer) =>
+      answersRequest(answer, request) &&
+      answer.height === height &&
+      answer.sharesHeight === sharing.sharesHeight,
+    isSigned: (answer, key) => verifyReleaseAnswer(backend, answer, key),
+  });
+}
+
+function opened(
+  { backend, chainId, keys }: Connection,
+  { sharing, holders, accessId, height, capsules }: ReleaseInit,
+  answer: ReturnType<typeof decodeReleaseAnswer>,
+): Release | undefined {
+  const { node, index, box } = answer;
+  const signPublicKey = holders.find(({ id }) => equalBytes(id, node))?.validatorKey;
+  if (signPublicKey === undefined) return undefined;
+  const context: ReleaseContext = { chainId, sharingId: sharing.id, requester: keys.id, accessId, height };
+  try {
+    return openRelease(backend, {
+      requester: keys,
+      holder: { id: node, index, signPublicKey },
+      context,
+      sharing,
+      capsules,
+      box,
+    });
+  } catch (error) {
+    if (error instanceof CryptoError) return undefined;
+    throw error;
+  }
+}

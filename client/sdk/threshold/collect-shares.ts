@@ -1,0 +1,137 @@
+import { fromBase64Url, toHex } from '#crypto';
+import { stateKeys } from '#consensus/ledger';
+import { conversionsSchema } from '#node/api';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { checkAborted } from '../transport/call-options.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { holdersOf, joinedHolders } from './verify-conversion.ts';
+import type { Holder } from './verify-conversion.ts';
+
+/** How often the node is asked: once, and again while an institution that is late or behind may still answer. */
+const ROUNDS_MAX = 4;
+/** Reasons that pass by themselves. */
+const PASSING = new Set([
+  'stale-view',
+  'access-unknown',
+  'emergency-unknown',
+  'not-countersigned',
+  'unavailable',
+  'timeout',
+]);
+
+/** A grant or deposit, as far as its shares are asked for. */
+interface Shared {
+  readonly threshold: number;
+  /** The block since which these holders have their shares. */
+  readonly sharesHeight: number;
+  readonly shares: readonly { readonly node: Uint8Array }[];
+}
+
+/** What a holder put its name to: an answer that holds, or one that does not. */
+export type Judged<Honest, Lie> = { readonly node: Uint8Array } & (
+  | { readonly honest: Honest; readonly index: number }
+  | { readonly lie: Lie }
+);
+
+interface Question<Honest, Lie> {
+  readonly path: '/conversions' | '/releases';
+  readonly json: object;
+  readonly shared: Shared;
+  /** Undefined for what proves nothing against anybody: the same as no answer. */
+  judge(answer: Uint8Array): Judged<Honest, Lie> | undefined;
+}
+
+export interface Gathered<Honest, Lie> {
+  /** As many as the threshold demands, if they could be had, in the order of their share indices. */
+  readonly honest: readonly Honest[];
+  /** One a node. */
+  readonly lies: readonly Lie[];
+  /** Nodes that did not answer, and the last reason that they gave. */
+  readonly refusals: readonly { readonly node: string; readonly code: string }[];
+}
+
+/**
+ * Asks all who hold shares of a grant or deposit, at once, until as many as it demands have answered honestly: a liar is
+ * left out from then on, and whoever was late or behind is asked again in its place.
+ */
+export async function gatherShares<Honest, Lie>(
+  { api }: Connection,
+  { path, json, shared, judge }: Question<Honest, Lie>,
+  options: CallOptions,
+): Promise<Gathered<Honest, Lie>> {
+  const judged = new Map<string, Judged<Honest, Lie>>();
+  const refusals = new Map<string, string>();
+  const honest = () => [...judged.values()].flatMap((one) => ('honest' in one ? [one] : []));
+  const isEnough = (): boolean => honest().length >= shared.threshold;
+  /** Neither answered nor refused: the node did not wait for it. */
+  const mayStillAnswer = (name: string): boolean =>
+    !judged.has(name) && PASSING.has(refusals.get(name) ?? 'timeout');
+  for (let round = 0; round < ROUNDS_MAX; round += 1) {
+    checkAborted(options);
+    const without = [...judged.keys()];
+    const body = { ...json, ...(without.length > 0 ? { without } : {}) };
+    const answer = await api.json({ method: 'POST', path, json: body }, conversionsSchema, options);
+    for (const { node, code } of answer.refusals) refusals.set(node, code);
+    for (const text of answer.answers) {
+      if (isEnough()) break;
+      const one = judge(fromBase64Url(text));
+      if (one === undefined || judged.has(toHex(one.node))) continue;
+      judged.set(toHex(one.node), one);
+      refusals.delete(toHex(one.node));
+    }
+    if (isEnough() || !shared.shares.some(({ node }) => mayStillAnswer(toHex(node)))) break;
+  }
+  return {
+    honest: honest()
+      .toSorted((a, b) => a.index - b.index)
+      .map((one) => one.honest),
+    lies: [...judged.values()].flatMap((one) => ('lie' in one ? [one.lie] : [])),
+    refusals: [...refusals].map(([node, code]) => ({ node, code })),
+  };
+}
+
+/** @throws ClientError `not-enough-conversions` */
+export function demandThreshold(
+  { threshold }: Shared,
+  { honest, lies, refusals }: Gathered<unknown, unknown>,
+) {
+  if (honest.length >= threshold) return;
+  const codes = [...new Set(refusals.map(({ code }) => code))].toSorted().join(' ');
+  const facts = { threshold, honest: honest.length, liars: lies.length, codes };
+  throw new ClientError('not-enough-conversions', facts);
+}
+
+/** Who holds the shares; `joined` are those that the genesis does not name. */
+export async function readHolders(
+  { genesis, state }: Connection,
+  shared: Shared,
+  options: CallOptions,
+): Promise<{ holders: Holder[]; joined: Uint8Array[] }> {
+  const joined = joinedHolders(genesis, shared);
+  const { get } = await state.read(joined.map(stateKeys.institution), options);
+  return { holders: holdersOf(genesis, shared, get), joined };
+}
+
+/**
+ * Asks the holders of now, also when they shared the deposit again while they were asked: shares of before and after do
+ * not join.
+ *
+ * @param read the deposit as it is now
+ */
+export async function askPresentHolders<Ground extends { readonly sharing: Shared }, T>(
+  first: Ground,
+  read: () => Promise<Ground>,
+  ask: (ground: Ground) => Promise<T>,
+): Promise<T> {
+  for (let ground = first; ;) {
+    try {
+      return await ask(ground);
+    } catch (error) {
+      if (!(error instanceof ClientError && error.code === 'not-enough-conversions')) throw error;
+      const now = await read();
+      if (now.sharing.sharesHeight === ground.sharing.sharesHeight) throw error;
+      ground = now;
+    }
+  }
+}

@@ -1,0 +1,74 @@
+import type { Header } from '#consensus';
+import { ClientError } from '#node/api';
+
+/** Long enough for a committed block with one dead proposer, short enough that nobody stares at a blank screen. */
+export const CALL_TIMEOUT_MS = 30_000;
+
+/** One step of a long work: `done` of `total` units of `what`. */
+export interface Progress {
+  readonly what: 'sealed' | 'stored' | 'anchored' | 'searched' | 'opened' | 'read' | 'waiting';
+  readonly done: number;
+  readonly total: number;
+}
+
+/** Common to every call that waits on the network. */
+export interface CallOptions {
+  readonly signal?: AbortSignal;
+  /** Limit of each request to the node, not of the whole work; what it sends has its time besides. Default CALL_TIMEOUT_MS. */
+  readonly timeoutMs?: number;
+  readonly onProgress?: (progress: Progress) => void;
+  /**
+   * How long a request that fails in a way that passes (the node is away, the network cannot agree just now) is sent
+   * again, counted from its first failure. Every request means the same when it comes twice. Default: not at all.
+   */
+  readonly patienceMs?: number;
+  /**
+   * A search or an opening of somebody else's record always waits for its audit line. `later` is for looking through many
+   * patients: lines of other calls go first. `openings`: as `later`, and without a line for a search, for a list that counts
+   * what is new of each patient and opens none of it. Default: `now`.
+   */
+  readonly reports?: 'now' | 'later' | 'openings';
+  /** Number of audit lines that are sent side by side. The default of 4 suits a browser. */
+  readonly together?: number;
+  /**
+   * Whether an upload or an erasure updates the patient's emergency summary before it returns. `later` is for a long run of
+   * calls that ends with `Emergencies.refresh`; until then the summary's status is `behind`. Default: `now`.
+   */
+  readonly summary?: 'now' | 'later';
+  /**
+   * What a work over many patients has read of the state: it is read once, and counts as it was then. Begin with `new Map()`.
+   * For looking alone: who writes reads anew.
+   */
+  readonly known?: Map<string, KnownValue>;
+}
+
+/** A proven value, or undefined for a proven absence, and the head that it is proven under. */
+export interface KnownValue {
+  readonly value: Uint8Array | undefined;
+  readonly head: { readonly height: number; readonly header: Header | null };
+}
+
+/** The slowest line that a request is made for: 128 kbit/s, in bytes a millisecond. */
+const SLOWEST_LINE = 16;
+
+/**
+ * The caller's signal and the time limit in one.
+ * @param bytes that go over the line: they take their time beside that of the answer
+ */
+export function deadline(options: CallOptions, bytes = 0): AbortSignal {
+  const limit = AbortSignal.timeout((options.timeoutMs ?? CALL_TIMEOUT_MS) + Math.ceil(bytes / SLOWEST_LINE));
+  return options.signal ? AbortSignal.any([options.signal, limit]) : limit;
+}
+
+/** Throws `aborted` when the caller has ended the work. */
+export function checkAborted(options: CallOptions): void {
+  if (options.signal?.aborted) throw new ClientError('aborted');
+}
+
+/** What an aborted or failed fetch means for the caller. */
+export function networkError(cause: unknown, options: CallOptions, signal: AbortSignal): ClientError {
+  if (options.signal?.aborted) return new ClientError('aborted', {}, { cause });
+  if (signal.aborted)
+    return new ClientError('timed-out', { timeoutMs: options.timeoutMs ?? CALL_TIMEOUT_MS }, { cause });
+  return new ClientError('unreachable', {}, { cause });
+}

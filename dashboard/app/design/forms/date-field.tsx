@@ -1,0 +1,43 @@
+import { dateText, minuteText } from '../../i18n/format.ts';
+import { describing, Frame } from './field.tsx';
+import type { FieldProps } from './field.tsx';
+
+/** A day as it was typed, with its month in letters: a browser shows the field in an order of its own. */
+function writtenOut(value: string, withTime: boolean): string {
+  const atMs = Date.parse(value);
+  if (Number.isNaN(atMs)) return '';
+  return withTime ? minuteText(atMs) : dateText(atMs, 'UTC');
+}
+
+/** `value`: `2026-11-22`, empty when nothing was chosen. */
+export function DateField(
+  props: FieldProps & {
+    value: string;
+    onInput: (value: string) => void;
+    min?: string;
+    max?: string;
+    withTime?: boolean;
+  },
+) {
+  const written = writtenOut(props.value, props.withTime === true);
+  return (
+    <Frame {...props}>
+      <div class="input-row">
+        <input
+          {...describing(props)}
+          type={props.withTime === true ? 'datetime-local' : 'date'}
+          class="input is-medium"
+          value={props.value}
+          min={props.min}
+          max={props.max}
+          onInput={(event) => props.onInput(event.currentTarget.value)}
+        />
+        {written === '' ? null : (
+          <bdi class="suffix" translate={false}>
+            {written}
+          </bdi>
+        )}
+      </div>
+    </Frame>
+  );
+}

@@ -1,0 +1,26 @@
+import { minuteText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+import { Button } from '../button.tsx';
+import { Notice } from '../notice.tsx';
+
+/** Says that what stands in a form was typed before, and lets it go. */
+export function DraftNote({
+  restored,
+  onDiscard,
+}: {
+  restored: { atMs: number; mayBeSent: boolean } | undefined;
+  onDiscard: () => void;
+}) {
+  return (
+    <div role="status">
+      {restored === undefined ? null : (
+        <Notice title={t('clinical.draft.restored', { time: minuteText(restored.atMs) })}>
+          <p>{restored.mayBeSent ? t('error.timed-out.action') : t('clinical.draft.where')}</p>
+          <Button kind="quiet" onClick={onDiscard}>
+            {t('clinical.draft.discard')}
+          </Button>
+        </Notice>
+      )}
+    </div>
+  );
+}

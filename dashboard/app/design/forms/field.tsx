@@ -1,0 +1,118 @@
+import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { t } from '../../i18n/translate.ts';
+import { problemOf } from './form.tsx';
+import type { Problem } from './form.tsx';
+
+export interface FieldProps {
+  /** Also the id: a problem of this name is shown here. */
+  name: string;
+  label: string;
+  hint?: string;
+  problems?: readonly Problem[];
+  isOptional?: boolean;
+}
+
+interface Describing {
+  id: string;
+  name: string;
+  'aria-describedby': string | undefined;
+  'aria-invalid': boolean;
+}
+
+export function describing({ name, hint, problems }: FieldProps): Describing {
+  const isWrong = problemOf(problems, name) !== undefined;
+  const ids = [...(hint === undefined ? [] : [`${name}-hint`]), ...(isWrong ? [`${name}-error`] : [])];
+  return {
+    id: name,
+    name,
+    'aria-describedby': ids.length === 0 ? undefined : ids.join(' '),
+    'aria-invalid': isWrong,
+  };
+}
+
+/** Hint and problem of a field, in the order in which they are read. */
+export function HintAndProblem({ name, hint, problems }: FieldProps) {
+  const problem = problemOf(problems, name);
+  return (
+    <>
+      {hint === undefined ? null : (
+        <p id={`${name}-hint`} class="hint">
+          {hint}
+        </p>
+      )}
+      {problem === undefined ? null : (
+        <p id={`${name}-error`} class="field-error">
+          <span class="hidden">{t('design.error-prefix')} </span>
+          {problem}
+        </p>
+      )}
+    </>
+  );
+}
+
+export function Frame(props: FieldProps & { children: ComponentChildren }) {
+  const isWrong = problemOf(props.problems, props.name) !== undefined;
+  return (
+    <div class={isWrong ? 'field is-wrong' : 'field'}>
+      <label for={props.name}>
+        {props.label}
+        {props.isOptional === true ? <span class="optional"> ({t('design.optional')})</span> : null}
+      </label>
+      <HintAndProblem {...props} />
+      {props.children}
+    </div>
+  );
+}
+
+interface TextProps extends FieldProps {
+  value: string;
+  onInput: (value: string) => void;
+  type?: 'text' | 'password' | 'email' | 'search' | 'number';
+  autocomplete?: string;
+  inputMode?: 'text' | 'decimal' | 'numeric';
+  /** Characters that usually stand in it: makes the box as wide as the answer. */
+  width?: 'short' | 'medium' | 'full';
+  suffix?: string;
+  lengthMax?: number;
+}
+
+export function TextField(props: TextProps) {
+  const { type = 'text' } = props;
+  const [isShown, setShown] = useState(false);
+  // A form that empties it may stay for the next person.
+  useEffect(() => {
+    if (props.value === '') setShown(false);
+  }, [props.value]);
+  return (
+    <Frame {...props}>
+      <div class="input-row">
+        <input
+          // Not the element of the field that stood here before: a limit of its length stays with it.
+          key={props.name}
+          {...describing(props)}
+          // The typings know an input by its type; every one of ours takes these attributes.
+          type={(isShown ? 'text' : type) as 'text'}
+          class={`input is-${props.width ?? 'full'}`}
+          value={props.value}
+          autoComplete={props.autocomplete ?? 'off'}
+          inputMode={props.inputMode}
+          maxLength={props.lengthMax}
+          spellcheck={false}
+          autoCapitalize={isShown ? 'off' : undefined}
+          onInput={(event) => props.onInput(event.currentTarget.value)}
+        />
+        {type === 'password' ? (
+          <button type="button" class="button is-quiet" onClick={() => setShown(!isShown)}>
+            {t(isShown ? 'design.hide' : 'design.show')} <span class="hidden">{props.label}</span>
+          </button>
+        ) : null}
+        {props.suffix === undefined ? null : (
+          <span class="suffix" translate={false}>
+            {props.suffix}
+          </span>
+        )}
+      </div>
+    </Frame>
+  );
+}

@@ -1,0 +1,165 @@
+import type { ComponentChildren } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { t } from '../../i18n/translate.ts';
+import { Button } from '../button.tsx';
+import { ErrorSummary } from './form.tsx';
+import type { Problem } from './form.tsx';
+import { Summary } from '../summary-list.tsx';
+import type { SummaryRow } from '../summary-list.tsx';
+
+/** One question of a wizard. */
+export interface Step<V> {
+  id: string;
+  title: string;
+  fields: (values: V, set: (part: Partial<V>) => void, problems: readonly Problem[]) => ComponentChildren;
+  /** What is wrong with the answer; empty when one may go on. May have to fetch what it compares with. */
+  check: (values: V) => Problem[] | Promise<Problem[]>;
+  /** The answer as it stands among the answers to check. */
+  answers: (values: V) => SummaryRow[];
+}
+
+/** One question a page, then all answers to check, then the act. Nothing happens before the last button. */
+export function Steps<V>(props: {
+  steps: readonly Step<V>[];
+  initial: V;
+  /** What was settled before the first question: it stands first among the answers to check. */
+  given?: readonly SummaryRow[];
+  /** The question to begin with: 0 unless answers were kept. */
+  startAt?: number;
+  onChange?: (values: V) => void;
+  submitLabel: string;
+  onSubmit: (values: V) => void;
+  isBusy?: boolean;
+  onCancel?: () => void;
+  /** What must be read before the last button. */
+  beforeSubmit?: (values: V) => ComponentChildren;
+  /** Progress or failure of the act. */
+  outcome?: ComponentChildren;
+}) {
+  const { steps } = props;
+  const [values, set] = useAnswers(props);
+  const [at, setAt] = useState(props.startAt ?? 0);
+  const [isChecking, setChecking] = useState(false);
+  const [isLooking, setLooking] = useState(false);
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const heading = useRef<HTMLHeadingElement>(null);
+  const isFirst = useRef(true);
+  // Before it is painted: a key pressed as soon as the question shows must find the focus where it stays.
+  useLayoutEffect(() => {
+    if (!isFirst.current) heading.current?.focus();
+    isFirst.current = false;
+  }, [at]);
+  const step = steps[at];
+  const go = (to: number): void => {
+    history.pushState({ step: to }, '');
+    setProblems([]);
+    setAt(to);
+  };
+  useBack((to) => setAt((now) => Math.min(now, to)));
+  const next = async (): Promise<void> => {
+    setLooking(true);
+    const found = (await step?.check(values)) ?? [];
+    setLooking(false);
+    setProblems(found);
+    if (found.length > 0) return;
+    if (isChecking) go(steps.length);
+    else go(at + 1);
+    if (at + 1 >= steps.length) setChecking(true);
+  };
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    if (isLooking) return;
+    if (step !== undefined) void next();
+    else if (props.isBusy !== true) props.onSubmit(values);
+  };
+  return (
+    <form class="steps" noValidate onSubmit={submit}>
+      <p class="step-count">{t('design.step-of', { step: at + 1, total: steps.length + 1 })}</p>
+      <h2 ref={heading} tabIndex={-1}>
+        {step?.title ?? t('design.check-answers')}
+      </h2>
+      <ErrorSummary problems={problems} />
+      {step === undefined ? (
+        <Answers {...props} values={values} onChange={go} />
+      ) : (
+        step.fields(values, set, problems)
+      )}
+      <div class="actions">
+        <Button type="submit" isBusy={isLooking || (props.isBusy ?? false)}>
+          {step === undefined ? props.submitLabel : t('design.continue')}
+        </Button>
+        <Others {...props} at={at} onBack={() => go(at - 1)} />
+      </div>
+    </form>
+  );
+}
+
+/** What was answered so far; whoever keeps it hears of every change. */
+function useAnswers<V>({ initial, onChange }: { initial: V; onChange?: (values: V) => void }) {
+  const [values, setValues] = useState(initial);
+  useEffect(() => {
+    if (values !== initial) onChange?.(values);
+  }, [values]);
+  const set = (part: Partial<V>): void => setValues((before) => ({ ...before, ...part }));
+  return [values, set] as const;
+}
+
+/** The browser's Back leads to the question before, and not out of the form. */
+function useBack(onBack: (to: number) => void): void {
+  useEffect(() => {
+    const follow = ({ state }: PopStateEvent): void => onBack((state as { step?: number } | null)?.step ?? 0);
+    window.addEventListener('popstate', follow);
+    return () => window.removeEventListener('popstate', follow);
+  }, []);
+}
+
+function Others(props: { at: number; isBusy?: boolean; onBack: () => void; onCancel?: () => void }) {
+  const { at, isBusy, onBack, onCancel } = props;
+  return (
+    <>
+      {at > 0 ? (
+        <Button kind="secondary" disabled={isBusy ?? false} onClick={onBack}>
+          {t('design.back')}
+        </Button>
+      ) : null}
+      {onCancel === undefined ? null : (
+        <Button kind="quiet" onClick={onCancel}>
+          {t('design.cancel')}
+        </Button>
+      )}
+    </>
+  );
+}
+
+function Answers<V>(props: {
+  steps: readonly Step<V>[];
+  values: V;
+  given?: readonly SummaryRow[];
+  onChange: (at: number) => void;
+  beforeSubmit?: (values: V) => ComponentChildren;
+  outcome?: ComponentChildren;
+}) {
+  const { steps, values, onChange } = props;
+  const rows = steps.flatMap((step, at) =>
+    step.answers(values).map((row) => ({
+      ...row,
+      action: (
+        <button
+          type="button"
+          class="link"
+          aria-label={`${t('design.change')}: ${row.label}`}
+          onClick={() => onChange(at)}
+        >
+          {t('design.change')}
+        </button>
+      ),
+    })),
+  );
+  return (
+    <>
+      <Summary rows={[...(props.given ?? []), ...rows]} />
+      {props.beforeSubmit?.(values)}
+      {props.outcome}
+    </>
+  );
+}

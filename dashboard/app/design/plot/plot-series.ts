@@ -1,0 +1,102 @@
+import { dateText, minuteText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+
+type Numbers = Float64Array | readonly number[];
+
+/** One quantity: a value for each time of the plot, NaN where there is none. */
+export interface PlotLine {
+  label: string;
+  values: Numbers;
+  /** Lowest and highest of the day or week for which a value stands. */
+  lows?: Numbers;
+  highs?: Numbers;
+  /** 1 where somebody typed the value in; absent when all are of one kind. */
+  isEntered?: Uint8Array | readonly number[];
+  /** -1 and 1 where what was measured lies below or above the value; absent when nowhere. */
+  bounds?: Int8Array | readonly number[];
+  /** In which values usually lie; infinite where it is open. */
+  reference?: { low: number; high: number };
+}
+
+/** What is measured together, over time: mostly one quantity, both pressures in one plot. */
+export interface PlotSeries {
+  /** Unix milliseconds, rising. */
+  timesMs: Numbers;
+  lines: readonly PlotLine[];
+  /** UCUM unit as people write it. */
+  unit: string;
+  label: string;
+  /** First and last moment of the axis, Unix milliseconds: what was asked for, however little was found. */
+  spanMs?: readonly [number, number];
+  /** The day says enough, and some have no time of day at all. */
+  isByDay?: boolean;
+  /** Times further apart than this are a gap: no line is drawn over it. Default: four times the usual distance. */
+  gapMs?: number;
+}
+
+/** A time of the plot in words; midnight of UTC is what a date without a time of day is read as. */
+export function whenText({ isByDay }: Pick<PlotSeries, 'isByDay'>, timeMs: number): string {
+  if (isByDay !== true) return minuteText(timeMs);
+  return timeMs % 86_400_000 === 0 ? dateText(timeMs, 'UTC') : dateText(timeMs);
+}
+
+/** The columns of a line, in the order in which they are drawn. */
+export const columnsOf = ({ values, lows, highs, isEntered }: PlotLine): Numbers[] => [
+  ...(lows === undefined || highs === undefined ? [] : [lows, highs]),
+  values,
+  ...(isEntered?.includes(1) === true
+    ? [Array.from(values, (value, i) => (isEntered[i] === 1 ? value : Number.NaN))]
+    : []),
+];
+
+/** All columns with an empty row in every gap, times in seconds as uPlot takes them. */
+export function withGaps({ timesMs, lines, gapMs }: PlotSeries): {
+  times: number[];
+  columns: (number | null)[][];
+} {
+  const widest = gapMs ?? usualDistanceMs(timesMs) * 4;
+  const given = lines.flatMap(columnsOf);
+  const times: number[] = [];
+  const columns: (number | null)[][] = given.map(() => []);
+  for (let i = 0; i < timesMs.length; i++) {
+    const at = timesMs[i] ?? 0;
+    const before = timesMs[i - 1];
+    if (before !== undefined && at - before > widest) {
+      times.push((before + 1) / 1000);
+      for (const column of columns) column.push(null);
+    }
+    times.push(at / 1000);
+    for (const [c, column] of columns.entries()) {
+      const value = given[c]?.[i] ?? Number.NaN;
+      column.push(Number.isNaN(value) ? null : value);
+    }
+  }
+  return { times, columns };
+}
+
+/** Median distance between neighbours; a few samples of it are enough. */
+function usualDistanceMs(timesMs: ArrayLike<number>): number {
+  if (timesMs.length < 3) return Number.POSITIVE_INFINITY;
+  const stride = Math.max(1, Math.floor(timesMs.length / 501));
+  const distances: number[] = [];
+  for (let i = 1; i < timesMs.length; i += stride) distances.push((timesMs[i] ?? 0) - (timesMs[i - 1] ?? 0));
+  return distances.toSorted((a, b) => a - b)[Math.floor(distances.length / 2)] ?? Number.POSITIVE_INFINITY;
+}
+
+/**
+ * What the axis of time shows, in seconds: all that was asked for, or the part that somebody drew a frame around.
+ * @param low, high what the plot would show by itself: the first and the last point, until there is a frame
+ */
+export function axisOf(
+  { timesMs, spanMs }: Pick<PlotSeries, 'timesMs' | 'spanMs'>,
+  low: number,
+  high: number,
+): [number, number] {
+  const [first = 0, last = 0] = [timesMs[0], timesMs.at(-1)];
+  const isWhole = low <= first / 1000 && high >= last / 1000;
+  if (spanMs === undefined || !isWhole) return [low, high];
+  return [Math.min(spanMs[0], first) / 1000, Math.max(spanMs[1], last) / 1000];
+}
+
+export const withUnit = (label: string, unit: string): string =>
+  unit === '' ? label : listText([label, `(${unit})`], ' ');

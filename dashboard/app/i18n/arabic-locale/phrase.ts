@@ -1,0 +1,86 @@
+import type { Phrase } from '#client/clinical';
+import { arabicMarks, END, FROM_THE_RIGHT } from './bidi.ts';
+import { arabicTest } from './lab-tests.ts';
+import { arabicUnit } from './units.ts';
+
+type Piece = Exclude<Phrase, readonly Phrase[]>;
+
+/** What a record says, made ready for `phraseText`, which gives each string a direction of its own. */
+export function arabicPhrase(phrase: Phrase): Phrase {
+  const pieces = piecesOf(phrase);
+  // A letter in English, which is one piece, goes on running from the left.
+  return pieces.length > 1 ? [FROM_THE_RIGHT, ...pieces, END] : pieces;
+}
+
+function piecesOf(phrase: Phrase): Piece[] {
+  return runsOf(flat(phrase)).flatMap((piece, i, all): Piece[] => {
+    if (typeof piece === 'string')
+      return isMark(piece) ? [arabicMarks(piece)] : textOf(piece, all.slice(Math.max(0, i - 2), i));
+    if ('date' in piece) return dateOf(piece);
+    const facts = Object.entries(piece.facts ?? {}).map(([name, fact]): [string, Phrase | number] => [
+      name,
+      typeof fact === 'number' ? fact : piecesOf(fact),
+    ]);
+    return [{ word: piece.word, facts: Object.fromEntries(facts) }];
+  });
+}
+
+function flat(phrase: Phrase): Piece[] {
+  if (typeof phrase === 'string') return phrase === '' ? [] : [phrase];
+  return 'word' in phrase || 'date' in phrase ? [phrase] : phrase.flatMap(flat);
+}
+
+const isSigns = (text: string): boolean => !/[\p{L}\d]/u.test(text);
+/** What parts the members of a line; `/`, `–` and the colon of a titre hold a value together. */
+const isMark = (text: string): boolean => isSigns(text) && /[,;()]|: /.test(text);
+
+/** `120`, `/` and `80` become one string: as three they would be laid out from the right, and read as 80/120. */
+function runsOf(pieces: readonly Piece[]): Piece[] {
+  const isLoose = pieces.map((piece, i) => {
+    if (typeof piece !== 'string' || isMark(piece)) return false;
+    return !isSigns(piece) || (typeof pieces[i - 1] !== 'object' && typeof pieces[i + 1] !== 'object');
+  });
+  const runs: Piece[] = [];
+  for (const [i, piece] of pieces.entries()) {
+    const last = runs.at(-1);
+    if (
+      isLoose[i] === true &&
+      isLoose[i - 1] === true &&
+      typeof last === 'string' &&
+      typeof piece === 'string'
+    )
+      runs[runs.length - 1] = last + piece;
+    else runs.push(piece);
+  }
+  return runs;
+}
+
+/** `< 5`, `120/80`, `–/60`, `3.5–5.1`, and what follows it. */
+const MEASURE = /^([-–<>=≤≥/ \d.,]*[\d–]) ?(\D.*)$/s;
+/** Words of ours that end in a number, whose unit comes behind them. */
+const COUNTED: ReadonlySet<string> = new Set(['readings-range', 'below-limit', 'above-limit']);
+const isCounted = (piece: Piece): boolean =>
+  typeof piece === 'object' && 'word' in piece && COUNTED.has(piece.word);
+
+/** Only a whole value or the whole name of a test is put into Arabic: inside a sentence nothing is touched. */
+function textOf(run: string, before: readonly Piece[]): Piece[] {
+  const text = run.trim();
+  if (text === '') return [run];
+  const named = (before.some(isCounted) ? arabicUnit(text) : undefined) ?? arabicTest(text);
+  const pieces = named === undefined ? (measureOf(text) ?? [text]) : [named];
+  return [...(run.startsWith(' ') ? [' '] : []), ...pieces, ...(run.endsWith(' ') ? [' '] : [])];
+}
+
+function measureOf(text: string): Piece[] | undefined {
+  const [, number, written = ''] = MEASURE.exec(text) ?? [];
+  // Somebody who wrote "3 m" may have meant months.
+  const unit = /^(?!g)[a-z]$/i.test(written) ? undefined : arabicUnit(written);
+  return number === undefined || unit === undefined ? undefined : [number, ' ', unit];
+}
+
+/** The zone as the times of the pages name it. */
+function dateOf(piece: Extract<Piece, { date: string }>): Piece[] {
+  const [, date, zone] = /^(.+[T ]\d\d:[\d:.]+) ?(Z|[+-]\d\d:?\d\d)$/.exec(piece.date.trim()) ?? [];
+  if (date === undefined) return [piece];
+  return [{ ...piece, date }, ' ', `غرينتش${zone?.replace(/^(Z|[+-]00:?00)$/, '') ?? ''}`];
+}

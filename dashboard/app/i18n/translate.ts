@@ -1,0 +1,85 @@
+import { signal } from '@preact/signals';
+import type * as Arabic from './catalogue-ar.ts';
+import { words } from './catalogue-en.ts';
+import type { WordKey } from './catalogue-en.ts';
+import { LANGUAGES } from './types.ts';
+import type { Language, Message, Words } from './types.ts';
+
+export type WordFacts = Readonly<Record<string, string | number>>;
+
+/** The language of the page; reading it in a component makes the component follow it. */
+export const language = signal<Language>('en');
+
+const english: Words = words;
+const rules = new Map<string, Intl.PluralRules>();
+/** Only tests ask for the pseudo language: it comes when it is chosen. */
+let pseudo = (text: string): string => text;
+/** Undefined until Arabic is chosen for the first time. */
+let arabic: typeof Arabic | undefined;
+
+/** The Arabic catalogue while the page is in Arabic, otherwise undefined. */
+export const translation = (): typeof Arabic | undefined => (language.value === 'ar' ? arabic : undefined);
+
+/** What a person reads, in the language of the page. English stands in for a word that has no translation yet. */
+export function t(key: WordKey, facts?: WordFacts): string;
+export function t(key: `error.${string}` | `refusal.${string}`, facts?: WordFacts): string;
+export function t(key: string, facts: WordFacts = {}): string {
+  const chosen = language.value;
+  const message = messageOf(key) ?? key;
+  const text = formOf(message, facts, chosen);
+  return fill(chosen === 'pseudo' ? pseudo(text) : text, facts);
+}
+
+/** Whether there are words of ours for a key that is only known at run time. */
+export function hasWord(key: string): key is `error.${string}` | `refusal.${string}` {
+  return messageOf(key) !== undefined;
+}
+
+function messageOf(key: string): Message | undefined {
+  return translation()?.words[key] ?? english[key];
+}
+
+function formOf(message: Message, facts: WordFacts, chosen: Language): string {
+  if (typeof message === 'string') return message;
+  const tag = chosen === 'ar' ? 'ar' : 'en';
+  let rule = rules.get(tag);
+  if (rule === undefined) rules.set(tag, (rule = new Intl.PluralRules(tag)));
+  return message[rule.select(Number(facts['count'] ?? 0))] ?? message.other;
+}
+
+function fill(text: string, facts: WordFacts): string {
+  return text.replaceAll(/\{([a-zA-Z]+)\}/g, (whole, name: string) => {
+    const fact = facts[name];
+    if (fact === undefined) return whole;
+    // A count is read, so it is grouped; a height or a year is a name.
+    return isolated(name === 'count' && typeof fact === 'number' ? grouped(fact) : String(fact));
+  });
+}
+
+const grouping = new Intl.NumberFormat('en-GB');
+const grouped = (count: number): string => grouping.format(count);
+
+/** A name or code keeps its own direction inside a right-to-left sentence (Unicode FSI, PDI). */
+export function isolated(fact: string): string {
+  return language.value === 'ar' ? `\u2068${fact}\u2069` : fact;
+}
+
+const LANGUAGE_KEY = 'phr.language';
+
+/** `?lang=`, then what was chosen before on this device, then what the browser asks for. */
+export function startLanguage(): Language {
+  const asked = new URLSearchParams(location.search).get('lang') ?? localStorage.getItem(LANGUAGE_KEY);
+  const known = LANGUAGES.find((each) => each === asked);
+  if (known !== undefined) return known;
+  return navigator.language.startsWith('ar') ? 'ar' : 'en';
+}
+
+/** Changes the language once its texts have loaded. */
+export async function chooseLanguage(next: Language): Promise<void> {
+  if (next === 'ar') arabic = await import('./catalogue-ar.ts');
+  if (next === 'pseudo') ({ pseudo } = await import('./pseudo-locale.ts'));
+  language.value = next;
+  if (next !== 'pseudo') localStorage.setItem(LANGUAGE_KEY, next);
+  document.documentElement.lang = next === 'ar' ? 'ar' : 'en';
+  document.documentElement.dir = next === 'ar' ? 'rtl' : 'ltr';
+}

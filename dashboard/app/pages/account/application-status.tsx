@@ -1,0 +1,62 @@
+import { useEffect } from 'preact/hooks';
+import { Button, CopyCode, Data, Failure, Link, Notice, Page as Frame, Summary } from '../../design/index.ts';
+import { navigate } from '../../router/location.ts';
+import { blocks } from '../../state/network.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import { t } from '../../i18n/translate.ts';
+import { StateTag } from './overview.tsx';
+import { Ready } from '../common/call-result.tsx';
+
+/** Where the own application stands; looks again with every block. */
+export function Page() {
+  const application = useCall('account.application', undefined);
+  const refresh = useAction('account.refresh');
+  const newest = blocks.value[0]?.height ?? 0;
+  const { reload } = application;
+  useEffect(() => {
+    if (newest > 0) reload();
+  }, [newest, reload]);
+  const isActive = application.kind === 'ready' && application.value.state === 'active';
+  const go = async (): Promise<void> => {
+    const entry = await refresh.run(undefined);
+    if (entry?.kind === 'in') navigate(`/${entry.person.role}`, 'replace');
+  };
+  return (
+    <Frame
+      title={t('account.application.title')}
+      lead={t(isActive ? 'account.application.approved' : 'account.application.lead')}
+    >
+      <Ready state={application}>
+        {({ state, role, home, approvals, approvalsNeeded, person }) => (
+          <Summary
+            rows={[
+              { label: t('account.state'), value: <StateTag state={state} /> },
+              { label: t('account.role'), value: t(`shell.role.${role}`) },
+              { label: t('account.application.home'), value: <Data>{home}</Data> },
+              { label: t('account.application.registered'), value: t('account.application.received') },
+              {
+                label: t('account.application.approvals'),
+                value: t('account.application.of', { approvals, needed: approvalsNeeded }),
+              },
+              { label: t('account.number'), value: <CopyCode code={person} label={t('account.number')} /> },
+            ]}
+          />
+        )}
+      </Ready>
+      <Failure error={refresh.error} />
+      {isActive ? (
+        <Button isBusy={refresh.isRunning} onClick={() => void go()}>
+          {t('account.application.go')}
+        </Button>
+      ) : application.kind !== 'ready' ? null : (
+        <Notice title={t('account.application.next')}>
+          <p>{t('account.application.next.text', { home: application.value.home })}</p>
+          <p>
+            {t('account.application.code')} <Link to="/account/recovery">{t('account.recovery.show')}</Link>
+          </p>
+        </Notice>
+      )}
+    </Frame>
+  );
+}

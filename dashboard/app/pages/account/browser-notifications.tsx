@@ -1,0 +1,27 @@
+import { useState } from 'preact/hooks';
+import { Button, Panel } from '../../design/index.ts';
+import { chooseNotifying, isNotifying } from '../../state/notifications.ts';
+import { t } from '../../i18n/translate.ts';
+
+/** Whether this browser says that something waits, asked for by a button and never by itself. */
+export function Notifying() {
+  const [isOn, setOn] = useState(isNotifying);
+  const [isDenied, setDenied] = useState(false);
+  if (!('Notification' in window)) return null;
+  const choose = async (): Promise<void> => {
+    const now = await chooseNotifying(!isOn);
+    setDenied(!isOn && !now);
+    setOn(now);
+  };
+  return (
+    <Panel title={t('account.notify')}>
+      <p>{t(isOn ? 'account.notify.on' : 'account.notify.off')}</p>
+      {isDenied ? <p role="status">{t('account.notify.denied')}</p> : null}
+      <div class="actions">
+        <Button kind="secondary" onClick={() => void choose()}>
+          {t(isOn ? 'account.notify.stop' : 'account.notify.start')}
+        </Button>
+      </div>
+    </Panel>
+  );
+}

@@ -1,0 +1,167 @@
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  CheckboxesField,
+  Data,
+  Failure,
+  Form,
+  Notice,
+  Panel,
+  TextField,
+} from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { language, t } from '../../i18n/translate.ts';
+
+type Choice = OutputOf<'mail.find'>;
+
+const TOPICS = ['emergency', 'request', 'news'] as const;
+const ADDRESS = /^[^\s@]+@[^\s@]+\.[^\s@]+$/;
+
+/** Whether the institution tells the person by e-mail; nothing where it has no mail server for that. */
+export function MailNotices() {
+  const found = useCall('mail.find', undefined);
+  const [isOpen, setOpen] = useState(false);
+  if (found.kind !== 'ready' || !found.value.isOffered) return null;
+  const { address } = found.value;
+  const finish = (): void => {
+    setOpen(false);
+    found.reload();
+  };
+  return (
+    <Panel title={t('account.mail')}>
+      <div class="stack">
+        <p>{t('account.mail.text')}</p>
+        {isOpen ? (
+          <ChoiceForm choice={found.value} onDone={finish} />
+        ) : (
+          <>
+            {address === undefined ? null : (
+              <p>
+                {t('account.mail.now')} <Data>{address}</Data>
+              </p>
+            )}
+            <div class="actions">
+              <Button kind="secondary" onClick={() => setOpen(true)}>
+                {t(address === undefined ? 'account.mail.open' : 'account.mail.change')}
+              </Button>
+            </div>
+          </>
+        )}
+      </div>
+    </Panel>
+  );
+}
+
+function ChoiceForm({ choice, onDone }: { choice: Choice; onDone: () => void }) {
+  const { address: known } = choice;
+  const [address, setAddress] = useState(known ?? '');
+  const [topics, setTopics] = useState<Choice['topics']>(known === undefined ? [...TOPICS] : choice.topics);
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [state, setState] = useState<'saved' | 'asked'>();
+  const choose = useAction('mail.choose');
+  const stop = useAction('mail.stop');
+  const submit = async (): Promise<void> => {
+    const isAddress = ADDRESS.test(address.trim());
+    setProblems(isAddress ? [] : [{ field: 'mail-address', text: t('account.mail.address.wrong') }]);
+    if (!isAddress) return;
+    setState(undefined);
+    const isSaved = await choose.run({
+      address: address.trim(),
+      topics,
+      language: language.value === 'ar' ? 'ar' : 'en',
+    });
+    if (isSaved !== undefined) setState(isSaved ? 'saved' : 'asked');
+  };
+  const error = choose.error ?? stop.error;
+  if (state === 'asked')
+    return <Code address={address.trim()} onConfirmed={onDone} onBack={() => setState(undefined)} />;
+  return (
+    <Form onSubmit={submit} problems={problems}>
+      <TextField
+        name="mail-address"
+        type="email"
+        label={t('account.mail.address')}
+        hint={t('account.mail.address.hint')}
+        value={address}
+        onInput={setAddress}
+        autocomplete="email"
+        problems={problems}
+        lengthMax={254}
+      />
+      <CheckboxesField
+        name="mail-topics"
+        label={t('account.mail.topics')}
+        values={topics}
+        onChange={setTopics}
+        choices={TOPICS.map((value) => ({
+          value,
+          label: t(`account.mail.${value}`),
+          hint: t(`account.mail.${value}.when`),
+        }))}
+      />
+      <Failure error={error} />
+      <div role="status">
+        {state === 'saved' ? <Notice tone="good" title={t('account.mail.saved')} /> : null}
+      </div>
+      <div class="actions">
+        <Button type="submit" kind="secondary" isBusy={choose.isRunning}>
+          {t(address.trim() === known ? 'account.mail.save' : 'account.mail.start')}
+        </Button>
+        {known === undefined ? null : (
+          <Button
+            kind="quiet"
+            isBusy={stop.isRunning}
+            onClick={() => void stop.run(undefined).then((done) => done && onDone())}
+          >
+            {t('account.mail.stop')}
+          </Button>
+        )}
+      </div>
+    </Form>
+  );
+}
+
+/** The code that was mailed shows that the address is hers. */
+function Code(props: { address: string; onConfirmed: () => void; onBack: () => void }) {
+  const [code, setCode] = useState('');
+  const [isWrong, setWrong] = useState(false);
+  const confirm = useAction('mail.confirm');
+  const submit = async (): Promise<void> => {
+    const digits = code.replaceAll(/\D/g, '');
+    const isRight = digits.length === 6 ? await confirm.run({ code: digits }) : false;
+    setWrong(isRight === false);
+    if (isRight === true) props.onConfirmed();
+  };
+  const problems = isWrong ? [{ field: 'mail-code', text: t('account.mail.code.wrong') }] : [];
+  return (
+    <Form onSubmit={submit} problems={problems}>
+      <p>
+        {t('account.mail.sent')} <Data>{props.address}</Data>
+      </p>
+      <TextField
+        name="mail-code"
+        label={t('account.mail.code')}
+        hint={t('account.mail.code.hint')}
+        value={code}
+        onInput={setCode}
+        inputMode="numeric"
+        autocomplete="one-time-code"
+        width="short"
+        problems={problems}
+        lengthMax={12}
+      />
+      <Failure error={confirm.error} />
+      <div class="actions">
+        <Button type="submit" isBusy={confirm.isRunning}>
+          {t('account.mail.confirm')}
+        </Button>
+        <Button kind="quiet" onClick={props.onBack}>
+          {t('account.mail.other')}
+        </Button>
+      </div>
+    </Form>
+  );
+}

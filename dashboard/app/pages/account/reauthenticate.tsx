@@ -1,0 +1,102 @@
+import { useState } from 'preact/hooks';
+import { Button, Failure, Form, Loading, Notice, TextField } from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import { t } from '../../i18n/translate.ts';
+import { hasPasskeys } from './webauthn.ts';
+import { usePasskey } from './use-passkey.ts';
+
+interface Asked {
+  name: string;
+  why: string;
+  onConfirmed: () => void;
+}
+
+/** What was typed, and what came of it. */
+function useConfirm(props: Asked) {
+  const [typed, setName] = useState('');
+  // It may become known after the form is shown.
+  const name = props.name || typed;
+  const [passphrase, setPassphrase] = useState('');
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const passkey = usePasskey();
+  const confirm = useAction('account.confirm');
+  const settle = (isSelf: boolean | undefined): void => {
+    setPassphrase('');
+    if (isSelf === true) props.onConfirmed();
+    if (isSelf === false) setProblems([{ field: 'current', text: t('account.confirm.other') }]);
+  };
+  const submit = async (): Promise<void> => {
+    const isMissing = passphrase === '' || name.trim() === '';
+    setProblems(isMissing ? [{ field: 'current', text: t('account.confirm.missing') }] : []);
+    if (!isMissing) settle(await confirm.run({ kind: 'passphrase', name, passphrase }));
+  };
+  const byPasskey = async (): Promise<void> => {
+    setProblems([]);
+    await passkey.ask(async (prf) => settle(await confirm.run({ kind: 'passkey', prf })));
+  };
+  const error = confirm.error ?? passkey.error;
+  const isRunning = confirm.isRunning;
+  return {
+    name,
+    setName,
+    passphrase,
+    setPassphrase,
+    problems,
+    trouble: passkey.trouble,
+    error,
+    isRunning,
+    submit,
+    byPasskey,
+  };
+}
+
+/**
+ * Asks once more for a way into this account before something that changes or shows how it is opened: a window that was
+ * left open is not enough. `name`: the account name, when it is known.
+ */
+export function Confirm(props: Asked) {
+  const asked = useConfirm(props);
+  const { name, setName, passphrase, setPassphrase, problems, trouble, error, isRunning } = asked;
+  return (
+    <Form onSubmit={asked.submit} problems={problems}>
+      <p>{props.why}</p>
+      {props.name === '' ? (
+        <TextField
+          name="current-name"
+          label={t('account.confirm.name')}
+          value={name}
+          onInput={setName}
+          autocomplete="username"
+        />
+      ) : null}
+      <TextField
+        name="current"
+        label={t('account.confirm.passphrase')}
+        type="password"
+        value={passphrase}
+        onInput={setPassphrase}
+        autocomplete="current-password"
+        problems={problems}
+        lengthMax={256}
+      />
+      {isRunning ? <Loading what={t('account.confirm.working')} /> : null}
+      <Failure error={error} />
+      {trouble === undefined ? null : (
+        <Notice tone="wait">
+          <p>{t(`public.passkey.${trouble}`)}</p>
+        </Notice>
+      )}
+      <div class="actions">
+        <Button type="submit" isBusy={isRunning}>
+          {t('account.confirm.action')}
+        </Button>
+        {hasPasskeys() ? (
+          <Button kind="secondary" isBusy={isRunning} onClick={() => void asked.byPasskey()}>
+            {t('account.confirm.passkey')}
+          </Button>
+        ) : null}
+      </div>
+    </Form>
+  );
+}

@@ -1,0 +1,90 @@
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  Failure,
+  Form,
+  Loading,
+  Notice,
+  Outcome,
+  Page as Frame,
+  Panel,
+  TextField,
+} from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { useWraps } from './use-credentials.ts';
+import { Confirm } from './reauthenticate.tsx';
+import { RecoverySheet } from './recovery-sheet.tsx';
+
+/** The recovery code on paper, and the practice that shows that the paper is good. */
+export function Page() {
+  const { name } = useWraps();
+  const [shown, setShown] = useState<OutputOf<'account.recovery-code'>>();
+  const show = useAction('account.recovery-code');
+  const reveal = async (): Promise<void> => setShown(await show.run(undefined));
+  return (
+    <Frame title={t('account.recovery.title')} lead={t('account.recovery.lead')}>
+      {shown === undefined ? (
+        <>
+          <Practice />
+          <Panel title={t('account.recovery.show')}>
+            <Confirm name={name} why={t('account.recovery.show.why')} onConfirmed={() => void reveal()} />
+            {show.isRunning ? <Loading /> : null}
+            <Failure error={show.error} />
+          </Panel>
+        </>
+      ) : (
+        <Outcome>
+          <RecoverySheet
+            {...shown}
+            onDone={() => setShown(undefined)}
+            doneLabel={t('account.recovery.hide')}
+          />
+        </Outcome>
+      )}
+    </Frame>
+  );
+}
+
+function Practice() {
+  const [code, setCode] = useState('');
+  const [outcome, setOutcome] = useState<boolean>();
+  const practise = useAction('account.practise');
+  const submit = async (): Promise<void> => {
+    setOutcome(await practise.run({ code }));
+    setCode('');
+  };
+  return (
+    <Panel title={t('account.recovery.practise')}>
+      <Form onSubmit={submit}>
+        <p>{t('account.recovery.practise.text')}</p>
+        <TextField
+          name="practice-code"
+          label={t('account.recovery.code')}
+          hint={t('account.recovery.code.hint')}
+          value={code}
+          onInput={setCode}
+          lengthMax={120}
+        />
+        {practise.isRunning ? <Loading /> : null}
+        <Failure error={practise.error} />
+        <div role="status">
+          {outcome === undefined ? null : (
+            <Notice
+              tone={outcome ? 'good' : 'wait'}
+              title={t(outcome ? 'account.recovery.good' : 'account.recovery.bad')}
+            >
+              <p>{t(outcome ? 'account.recovery.good.text' : 'account.recovery.bad.text')}</p>
+            </Notice>
+          )}
+        </div>
+        <div class="actions">
+          <Button type="submit" kind="secondary" isBusy={practise.isRunning}>
+            {t('account.recovery.practise.action')}
+          </Button>
+        </div>
+      </Form>
+    </Panel>
+  );
+}

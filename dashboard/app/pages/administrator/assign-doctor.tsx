@@ -1,0 +1,168 @@
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  CommitLine,
+  Empty,
+  Failure,
+  Form,
+  Link,
+  Notice,
+  Outcome,
+  Page as Frame,
+  RadiosField,
+  TextField,
+} from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { listText, manner } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { CareTable } from './assignments-table.tsx';
+import { Who, whoText } from './actor-name.tsx';
+import { isNamed } from '../../i18n/name-match.ts';
+
+type Doctor = OutputOf<'administrator.doctors'>[number];
+type Detail = OutputOf<'administrator.person'>;
+
+/** Doctors to choose among at once; the others are found by typing. */
+const SHOWN_MAX = 12;
+
+/** Proposes a doctor for a patient; the patient decides, and only then are keys handed over. */
+export function Page({ parameters }: PageProps) {
+  const id = parameters['id'] ?? '';
+  const person = useCall('administrator.person', { id });
+  const doctors = useCall('administrator.doctors', undefined);
+  return (
+    <Frame title={t('administrator.assign.title')} lead={t('administrator.assign.lead')}>
+      <Ready state={person} what={t('administrator.reading')}>
+        {(detail) => (
+          <>
+            <p>
+              {t('administrator.assign.for')}{' '}
+              <strong>
+                <Who {...detail} />
+              </strong>
+            </p>
+            <Ready state={doctors} what={t('administrator.reading')}>
+              {(all) => <Choice detail={detail} doctors={all} onAssigned={person.reload} />}
+            </Ready>
+            <h2>{t('administrator.assign.history')}</h2>
+            <CareTable care={detail.care} of="patient" canEnd={detail.isOurs} onEnded={person.reload} />
+          </>
+        )}
+      </Ready>
+      <p>
+        <Link to={`/administrator/people/${id}`}>{t('administrator.assign.back')}</Link>
+      </p>
+    </Frame>
+  );
+}
+
+function Choice({
+  detail,
+  doctors,
+  onAssigned,
+}: {
+  detail: Detail;
+  doctors: readonly Doctor[];
+  onAssigned: () => void;
+}) {
+  const [doctor, setDoctor] = useState<string>();
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [height, setHeight] = useState<number>();
+  const act = useAction('administrator.assign');
+  const busy = new Set(detail.care.filter(({ state }) => state !== 'ended').map((line) => line.doctor.id));
+  const away = ({ home }: Doctor): number => Number(home !== detail.home);
+  const free = doctors
+    .filter(({ id }) => !busy.has(id))
+    .toSorted(
+      (a, b) => away(a) - away(b) || (a.profile?.family ?? '').localeCompare(b.profile?.family ?? ''),
+    );
+  if (free.length === 0) {
+    return (
+      <Empty title={t('administrator.assign.none')}>
+        <p>{t('administrator.assign.none.text')}</p>
+      </Empty>
+    );
+  }
+  const submit = (): void => {
+    setProblems(doctor === undefined ? [{ field: 'doctor', text: t('administrator.assign.missing') }] : []);
+    if (doctor === undefined) return;
+    void act.run({ patient: detail.id, doctor }).then((done) => {
+      if (done === undefined) return;
+      setHeight(done.height);
+      setDoctor(undefined);
+      onAssigned();
+    });
+  };
+  return (
+    <Form onSubmit={submit} problems={problems}>
+      {height === undefined ? null : (
+        <Outcome key={height}>
+          <Notice tone="good" title={t('administrator.assign.done')}>
+            <p>{t('administrator.assign.done.text')}</p>
+            <CommitLine height={height} />
+          </Notice>
+        </Outcome>
+      )}
+      <DoctorFields free={free} doctor={doctor} onChoose={setDoctor} problems={problems} />
+      <Failure error={act.error} />
+      <p class="soft">{t('administrator.assign.consent')}</p>
+      <div class="actions">
+        <Button type="submit" isBusy={act.isRunning}>
+          {t('administrator.assign.submit')}
+        </Button>
+      </div>
+    </Form>
+  );
+}
+
+function DoctorFields(props: {
+  free: readonly Doctor[];
+  doctor: string | undefined;
+  onChoose: (doctor: string) => void;
+  problems: readonly Problem[];
+}) {
+  const { free, doctor, problems } = props;
+  const [text, setText] = useState('');
+  const about = ({ profile, home }: Doctor): string =>
+    listText(
+      [manner().speciality(profile?.speciality ?? ''), home, profile?.number ?? ''].filter(Boolean),
+      ' · ',
+    );
+  // Who was chosen stays in sight: nobody proposes whom the page does not show.
+  const shown = free.filter(
+    (one) => one.id === doctor || isNamed(`${one.name} ${about(one)} ${one.profile?.speciality ?? ''}`, text),
+  );
+  return (
+    <>
+      <TextField
+        name="doctor-text"
+        type="search"
+        label={t('administrator.assign.search')}
+        value={text}
+        onInput={setText}
+      />
+      <p role="status" class="soft">
+        {shown.length > 0 && shown.length <= SHOWN_MAX
+          ? ''
+          : t(shown.length === 0 ? 'administrator.people.empty' : 'administrator.assign.more', {
+              count: shown.length - SHOWN_MAX,
+            })}
+      </p>
+      <RadiosField
+        name="doctor"
+        label={t('shell.role.doctor')}
+        value={doctor}
+        onChange={props.onChoose}
+        problems={problems}
+        choices={shown
+          .filter((one, at) => at < SHOWN_MAX || one.id === doctor)
+          .map((one) => ({ value: one.id, label: whoText(one), hint: about(one) }))}
+      />
+    </>
+  );
+}

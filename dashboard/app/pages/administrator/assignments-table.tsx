@@ -1,0 +1,71 @@
+import { useState } from 'preact/hooks';
+import { Button, Table } from '../../design/index.ts';
+import type { Column } from '../../design/index.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { Question } from '../common/confirm-dialog.tsx';
+import { When } from '../common/block-time.tsx';
+import { StateTag } from './status-tag.tsx';
+import { Who, whoText } from './actor-name.tsx';
+
+type Line = OutputOf<'administrator.person'>['care'][number];
+
+/** Who treats whom, past ones too: the newest change first. */
+export function CareTable(props: {
+  care: readonly Line[];
+  /** Whose list it is; the others are shown. */
+  of: 'patient' | 'doctor';
+  canEnd: boolean;
+  onEnded: (height: number) => void;
+}) {
+  const { care, of, canEnd } = props;
+  const [asked, ask] = useState<Line>();
+  const other = of === 'patient' ? 'doctor' : 'patient';
+  if (care.length === 0) return <p class="soft">{t(`administrator.care.none.${of}`)}</p>;
+  const end = (line: Line) =>
+    line.state === 'ended' ? null : (
+      <Button
+        kind="quiet"
+        label={`${t('administrator.care.end')}: ${whoText(line[other])}`}
+        onClick={() => ask(line)}
+      >
+        {t('administrator.care.end')}
+      </Button>
+    );
+  return (
+    <>
+      <Table
+        caption={t('administrator.care.caption')}
+        isCaptionHidden
+        rows={care}
+        keyOf={(line) => line[other].id}
+        columns={[
+          ...columnsOf(other),
+          ...(canEnd ? [{ id: 'end', label: t('administrator.column.action'), cell: end }] : []),
+        ]}
+      />
+      {asked === undefined ? null : (
+        <Question
+          title={t('administrator.care.end.title', { name: whoText(asked.doctor) })}
+          call="administrator.end-assignment"
+          input={{ patient: asked.patient.id, doctor: asked.doctor.id }}
+          action={t('administrator.care.end')}
+          onClose={() => ask(undefined)}
+          onDone={({ height }) => {
+            ask(undefined);
+            props.onEnded(height);
+          }}
+        >
+          <p>{t('administrator.care.end.text')}</p>
+        </Question>
+      )}
+    </>
+  );
+}
+
+const columnsOf = (other: 'patient' | 'doctor'): Column<Line>[] => [
+  { id: 'name', label: t(`shell.role.${other}`), isHead: true, cell: (line) => <Who {...line[other]} /> },
+  { id: 'state', label: t('administrator.column.state'), cell: ({ state }) => <StateTag state={state} /> },
+  { id: 'created', label: t('administrator.care.assigned'), cell: (line) => <When atMs={line.createdMs} /> },
+  { id: 'changed', label: t('administrator.care.changed'), cell: (line) => <When atMs={line.changedMs} /> },
+];

@@ -1,0 +1,35 @@
+import { Table, Time } from '../../design/index.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { kindText } from '../common/transaction-kind-text.ts';
+import { Who } from './actor-name.tsx';
+
+type Entry = OutputOf<'administrator.person'>['history'][number];
+
+/** What was decided about a person or by her, newest first. */
+export function History({ history }: { history: readonly Entry[] }) {
+  if (history.length === 0) return <p class="soft">{t('administrator.history.none')}</p>;
+  return (
+    <Table
+      caption={t('administrator.history.title')}
+      isCaptionHidden
+      pageSize={10}
+      rows={history}
+      keyOf={({ transaction }) => transaction}
+      columns={[
+        {
+          id: 'what',
+          label: t('administrator.history.what'),
+          isHead: true,
+          cell: ({ kind }) => kindText(kind),
+        },
+        {
+          id: 'by',
+          label: t('administrator.history.by'),
+          cell: ({ by }) => <Who {...by} />,
+        },
+        { id: 'when', label: t('administrator.history.when'), cell: ({ timeMs }) => <Time atMs={timeMs} /> },
+      ]}
+    />
+  );
+}

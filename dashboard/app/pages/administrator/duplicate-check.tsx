@@ -1,0 +1,126 @@
+import { useState } from 'preact/hooks';
+import { Button, Failure, Form, Link, Notice, Panel, Progress } from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { CallError } from '../../worker/rpc/call-error.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { IdentityFields, missingIn } from '../common/identity-fields.tsx';
+import type { Identity } from '../common/identity-fields.tsx';
+import { Who } from './actor-name.tsx';
+
+type Detail = Pick<OutputOf<'administrator.move'>, 'id' | 'profile'>;
+type Found = OutputOf<'administrator.look-for'>;
+
+const LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
+
+/** What is known so far of whether somebody is registered under another number. */
+export interface Look {
+  readonly said: Identity;
+  readonly found: Found | undefined;
+  readonly action: ReturnType<typeof useAction<'administrator.look-for'>>;
+  /** Nobody could be asked about what is said now. */
+  readonly hasFailed: boolean;
+  readonly problems: readonly Problem[];
+  readonly change: (said: Identity) => void;
+  readonly ask: () => Promise<Found | undefined>;
+}
+
+/** Asks all institutions, blinded, about the identity of a document. Its tags come with the answer: by them she is found later. */
+export function useLook({ id, profile }: Detail): Look {
+  const action = useAction('administrator.look-for');
+  const [said, setSaid] = useState<Identity>({
+    family: profile?.family ?? '',
+    given: profile?.given ?? '',
+    birthDate: profile?.birthDate ?? '',
+  });
+  const [answer, setAnswer] = useState<Found | 'failed'>();
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const change = (next: Identity): void => {
+    setSaid(next);
+    setAnswer(undefined);
+  };
+  const ask = async (): Promise<Found | undefined> => {
+    const missing = missingIn(said, t('administrator.move.missing'));
+    setProblems(missing);
+    const next = missing.length === 0 ? await action.run({ id, ...said }) : undefined;
+    setAnswer(next ?? 'failed');
+    return next;
+  };
+  const hasFailed = answer === 'failed';
+  return { said, found: hasFailed ? undefined : answer, action, hasFailed, problems, change, ask };
+}
+
+/** `onBlind`: for a move, which goes on without an answer only when the administrator says so. */
+export function OtherRegistrations({ look, onBlind }: { look: Look; onBlind?: () => void }) {
+  const { said, found, action, problems, change } = look;
+  return (
+    <Panel title={t('administrator.move.document')}>
+      <div class="stack">
+        <p class="soft">{t('administrator.move.document.text')}</p>
+        <Form onSubmit={look.ask} problems={problems}>
+          <IdentityFields
+            labelOf={(field) => t(`administrator.profile.${LABELS[field]}`)}
+            said={said}
+            onChange={change}
+            problems={problems}
+          />
+          {action.isRunning ? <Progress step={action.step} label={t('administrator.move.looking')} /> : null}
+          <div class="actions">
+            <Button type="submit" kind="secondary" isBusy={action.isRunning}>
+              {t('administrator.move.look')}
+            </Button>
+          </div>
+        </Form>
+        {found === undefined ? null : <Answer found={found} isMove={onBlind !== undefined} />}
+        {action.error === undefined ? null : <Blind error={action.error} onChosen={onBlind} />}
+      </div>
+    </Panel>
+  );
+}
+
+function Answer({ found: { matches, unchecked }, isMove }: { found: Found; isMove: boolean }) {
+  return (
+    <div role="status">
+      {matches.length === 0 ? (
+        <Notice tone={unchecked.length === 0 ? 'good' : 'wait'} title={t('administrator.move.clear')} />
+      ) : (
+        <Notice tone="halt" title={t('administrator.move.matches', { count: matches.length })}>
+          <ul>
+            {matches.map(({ id, institution }) => (
+              <li key={id}>
+                <Link to={`/administrator/people/${id}`}>
+                  <Who id={id} name="" role="patient" home={institution} />
+                </Link>
+              </li>
+            ))}
+          </ul>
+          <p>{t(isMove ? 'administrator.move.matches.text' : 'administrator.decide.matches')}</p>
+        </Notice>
+      )}
+      {unchecked.length === 0 ? null : (
+        <p>{t('administrator.move.unchecked', { names: listText(unchecked) })}</p>
+      )}
+    </div>
+  );
+}
+
+/** Nobody could be asked: going on without is the administrator's own decision. */
+function Blind(props: { error: CallError; onChosen: (() => void) | undefined }) {
+  return (
+    <>
+      <Failure error={props.error} />
+      {props.onChosen === undefined ? (
+        <p>{t('administrator.decide.blind')}</p>
+      ) : (
+        <>
+          <p>{t('administrator.move.blind.text')}</p>
+          <Button kind="quiet" onClick={props.onChosen}>
+            {t('administrator.move.blind')}
+          </Button>
+        </>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,242 @@
+import '../common/common.css';
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  CommitLine,
+  Failure,
+  Form,
+  Link,
+  Notice,
+  Outcome,
+  Page as Frame,
+  Panel,
+  problemIf,
+  RadiosField,
+  Summary,
+  TextArea,
+} from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { OtherRegistrations, useLook } from './duplicate-check.tsx';
+import type { Look } from './duplicate-check.tsx';
+import { nameIn, profileRows } from './profile-rows.tsx';
+
+type Detail = OutputOf<'administrator.person'>;
+type Decided = OutputOf<'administrator.decide'>;
+type Choice = 'approve' | 'refuse';
+
+const REASON_LENGTH_MAX = 1000;
+
+/** One application: what the person says, and the administrator's voice. */
+export function Page({ parameters }: PageProps) {
+  const id = parameters['id'] ?? '';
+  const person = useCall('administrator.person', { id });
+  const [decided, setDecided] = useState<Decided & { choice: Choice }>();
+  return (
+    <Frame title={nameIn(person) || t('administrator.decide.title')} lead={t('administrator.decide.lead')}>
+      <Ready state={person} what={t('administrator.reading')}>
+        {(detail) => (
+          <>
+            {decided === undefined ? null : (
+              <Outcome>
+                <Decision id={id} decided={decided} role={detail.role} />
+              </Outcome>
+            )}
+            <Summary rows={profileRows({ ...detail, state: decided?.state ?? detail.state })} />
+            {decided === undefined ? (
+              <Application
+                detail={detail}
+                onDecided={(next) => {
+                  setDecided(next);
+                  person.reload();
+                }}
+              />
+            ) : null}
+          </>
+        )}
+      </Ready>
+      <p>
+        <Link to="/administrator/approvals">{t('administrator.decide.back')}</Link>
+      </p>
+    </Frame>
+  );
+}
+
+function Decision({
+  id,
+  decided,
+  role,
+}: {
+  id: string;
+  decided: Decided & { choice: Choice };
+  role: string;
+}) {
+  const { choice, remaining, height } = decided;
+  const key =
+    choice === 'refuse' ? ('refused' as const) : remaining > 0 ? ('half' as const) : ('approved' as const);
+  return (
+    <Notice
+      tone={key === 'refused' ? 'plain' : 'good'}
+      title={t(`administrator.decided.${key}`, { count: remaining })}
+    >
+      <p>{t(`administrator.decided.${key}.text`)}</p>
+      <CommitLine height={height} />
+      {key === 'approved' ? (
+        <div class="actions">
+          <Link kind="secondary" to={`/administrator/people/${id}/slip`}>
+            {t('administrator.slip.make')}
+          </Link>
+          {role === 'patient' ? (
+            <Link kind="secondary" to={`/administrator/people/${id}/assign`}>
+              {t('administrator.assign.title')}
+            </Link>
+          ) : null}
+        </div>
+      ) : null}
+    </Notice>
+  );
+}
+
+interface VoiceProps {
+  detail: Detail;
+  onDecided: (decided: Decided & { choice: Choice }) => void;
+}
+
+/** A patient's application comes with the question whether she is registered already. */
+function Application(props: VoiceProps) {
+  const { detail } = props;
+  const look = useLook(detail);
+  const isPatient = detail.role === 'patient' && detail.state === 'pending';
+  return (
+    <>
+      {isPatient ? <OtherRegistrations look={look} /> : null}
+      <Voice {...props} look={isPatient ? look : undefined} />
+    </>
+  );
+}
+
+/**
+ * Only an approval can make a patient one who is found by name, so it asks first where nobody has. What comes of that has to
+ * be read before it is signed: another registration, or that nobody could be asked.
+ */
+async function beforeApproval(
+  look: Look,
+  home: string,
+): Promise<{ identifiers?: Uint8Array[]; warning?: string }> {
+  const found = look.hasFailed ? undefined : (look.found ?? (await look.ask()));
+  if (found === undefined) return { warning: t('administrator.decide.unasked') };
+  const { matches, identifiers } = found;
+  // An institution has each identity once: a namesake can only be approved without it.
+  if (matches.some(({ institution }) => institution === home))
+    return { warning: t('administrator.decide.namesake') };
+  return { identifiers, ...(matches.length === 0 ? {} : { warning: t('administrator.decide.twice') }) };
+}
+
+function Voice({ detail, look, onDecided }: VoiceProps & { look: Look | undefined }) {
+  const [choice, setChoice] = useState<Choice>();
+  const [reason, setReason] = useState('');
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const act = useAction('administrator.decide');
+  if (detail.state !== 'pending') {
+    return <Notice title={t('administrator.decide.over')}>{t('administrator.decide.over.text')}</Notice>;
+  }
+  const submit = async (): Promise<void> => {
+    const found: Problem[] = [
+      ...problemIf(choice === undefined, 'choice', t('administrator.decide.choice.missing')),
+      ...problemIf(
+        choice === 'refuse' && reason.trim() === '',
+        'reason',
+        t('administrator.decide.reason.missing'),
+      ),
+    ];
+    setProblems(found);
+    if (found.length > 0 || choice === undefined) return;
+    const { warning, ...known } =
+      choice === 'approve' && look !== undefined ? await beforeApproval(look, detail.home) : {};
+    if (warning !== undefined && !problems.some(({ text }) => text === warning))
+      return setProblems([{ field: 'choice', text: warning }]);
+    const done = await act.run({ id: detail.id, decision: choice, reason, ...known });
+    if (done !== undefined) onDecided({ ...done, choice });
+  };
+  const { approvals, needed, isDecidedByMe } = detail;
+  return (
+    <Panel title={t('administrator.decide.voice')}>
+      <p class="soft">{t(needed > 1 ? 'administrator.decide.dual' : 'administrator.decide.single')}</p>
+      <p>
+        {t('administrator.voices', { count: approvals, needed })}{' '}
+        {isDecidedByMe ? t('administrator.decide.given') : null}
+      </p>
+      <Form onSubmit={submit} problems={problems}>
+        <Fields
+          choice={choice}
+          onChoose={setChoice}
+          reason={reason}
+          onReason={setReason}
+          problems={problems}
+          isDecidedByMe={isDecidedByMe}
+        />
+        <Failure error={act.error} />
+        <div class="actions">
+          <Button
+            type="submit"
+            kind={choice === 'refuse' ? 'danger' : 'primary'}
+            isBusy={act.isRunning || look?.action.isRunning === true}
+          >
+            {t('administrator.decide.submit')}
+          </Button>
+        </div>
+      </Form>
+    </Panel>
+  );
+}
+
+function Fields(props: {
+  choice: Choice | undefined;
+  onChoose: (choice: Choice) => void;
+  reason: string;
+  onReason: (reason: string) => void;
+  problems: readonly Problem[];
+  isDecidedByMe: boolean;
+}) {
+  const { choice, reason, problems } = props;
+  return (
+    <>
+      <RadiosField
+        name="choice"
+        label={t('administrator.decide.choice')}
+        value={choice}
+        onChange={props.onChoose}
+        problems={problems}
+        choices={[
+          {
+            value: 'approve',
+            label: t('administrator.decide.approve'),
+            hint: t('administrator.decide.approve.hint'),
+            disabled: props.isDecidedByMe,
+          },
+          {
+            value: 'refuse',
+            label: t('administrator.decide.refuse'),
+            hint: t('administrator.decide.refuse.hint'),
+          },
+        ]}
+      />
+      {choice === 'refuse' ? (
+        <TextArea
+          name="reason"
+          label={t('administrator.decide.reason')}
+          hint={t('administrator.decide.reason.hint')}
+          value={reason}
+          onInput={props.onReason}
+          problems={problems}
+          lengthMax={REASON_LENGTH_MAX}
+        />
+      ) : null}
+    </>
+  );
+}

@@ -1,0 +1,19 @@
+import type { OutputOf } from '../../worker/calls.ts';
+import { minuteText, numberText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+
+type EventPage = OutputOf<'auditor.events'>;
+
+/** How many events fit, and what was not looked through. `older`: where this stretch begins, if not with the newest. */
+export function HowMany({ page, older }: { page: EventPage; older: EventPage['next'] }) {
+  const { found: count, next } = page;
+  const sentences = [
+    older === null && next === null
+      ? t('auditor.events.found', { count, total: numberText(page.total) })
+      : t('auditor.events.part', { count }),
+    older && t('auditor.events.until', { time: minuteText(older.timeMs) }),
+    next && t('auditor.events.since', { time: minuteText(next.timeMs) }),
+    page.isWithoutRecords && t('auditor.events.without-records'),
+  ];
+  return <p role="status">{sentences.filter(Boolean).join(' · ')}</p>;
+}

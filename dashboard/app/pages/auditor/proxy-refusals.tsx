@@ -1,0 +1,85 @@
+import { Data, Empty, Notice, Page as Frame, Table, Time } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { Who } from '../administrator/actor-name.tsx';
+
+/** What a code means for who judges people; the others are about machines. */
+const WHY: Readonly<Record<string, 'revoked' | 'over' | 'closed' | 'outside' | 'unvouched' | 'late'>> = {
+  'grant-revoked': 'revoked',
+  'sharing-off': 'revoked',
+  'grant-expired': 'over',
+  'emergency-over': 'over',
+  'delegate-not-active': 'closed',
+  'other-patient': 'outside',
+  'slot-unknown': 'outside',
+  'rekey-unknown': 'outside',
+  'not-countersigned': 'unvouched',
+  'access-too-old': 'late',
+};
+
+/** What the proxy of this node refused since it started. */
+export function Page() {
+  const refusals = useCall('auditor.refusals', undefined);
+  return (
+    <Frame isWide title={t('auditor.refusals.title')} lead={t('auditor.refusals.lead')}>
+      <Ready state={refusals} what={t('auditor.refusals.reading')}>
+        {(lines) =>
+          lines.length === 0 ? (
+            <Empty title={t('auditor.refusals.empty')}>
+              <p>{t('auditor.refusals.empty.text')}</p>
+            </Empty>
+          ) : (
+            <Table
+              caption={t('auditor.refusals.title')}
+              isCaptionHidden
+              rows={lines}
+              keyOf={({ access, code }) => `${access}/${code}`}
+              columns={[
+                {
+                  id: 'code',
+                  label: t('auditor.refusals.code'),
+                  isHead: true,
+                  cell: ({ code }) => (
+                    <>
+                      {t(`auditor.refusals.why.${WHY[code] ?? 'other'}`)} <Data isCode>{code}</Data>
+                    </>
+                  ),
+                },
+                {
+                  id: 'who',
+                  label: t('auditor.refusals.who'),
+                  cell: ({ about }) => (about === null ? t('design.unknown') : <Who {...about.delegate} />),
+                },
+                {
+                  id: 'patient',
+                  label: t('auditor.column.patient'),
+                  cell: ({ about }) => (about === null ? t('design.unknown') : <Who {...about.patient} />),
+                },
+                {
+                  id: 'count',
+                  label: t('auditor.refusals.count'),
+                  isNumber: true,
+                  cell: ({ count }) => <Data>{count}</Data>,
+                },
+                {
+                  id: 'first',
+                  label: t('auditor.refusals.first'),
+                  cell: ({ firstMs }) => <Time atMs={firstMs} withSeconds />,
+                },
+                {
+                  id: 'last',
+                  label: t('auditor.refusals.last'),
+                  cell: ({ lastMs }) => <Time atMs={lastMs} withSeconds />,
+                },
+              ]}
+            />
+          )
+        }
+      </Ready>
+      <Notice title={t('auditor.refusals.word')}>
+        <p>{t('auditor.refusals.word.text')}</p>
+      </Notice>
+    </Frame>
+  );
+}

@@ -1,0 +1,62 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { Button, Dialog, problemIf, TextArea } from '../../design/index.ts';
+import type { ButtonKind, Problem } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { Outcome } from './action-status.tsx';
+
+/** One call that is made after a question. It is there while it is asked: what failed for one thing is not said of the next. */
+export function Question<N extends CallName>(props: {
+  title: string;
+  call: N;
+  input: InputOf<N>;
+  /** On the button that says yes. */
+  action: string;
+  /** Unless said, it takes something away. */
+  kind?: ButtonKind;
+  closeLabel?: string;
+  onClose: () => void;
+  onDone: (output: OutputOf<N>) => void;
+  /** Asks why, and the call gets that as `reason`. `missing`: what is said without one, where it takes one. */
+  reason?: { label: string; hint: string; missing?: string | undefined };
+  /** What follows from it. */
+  children?: ComponentChildren;
+}) {
+  const { title, onClose, reason, closeLabel = t('design.cancel') } = props;
+  const act = useAction(props.call);
+  const [why, setWhy] = useState('');
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const run = async (): Promise<void> => {
+    const missing = reason?.missing;
+    const found = problemIf(missing !== undefined && why.trim() === '', 'reason', missing ?? '');
+    setProblems(found);
+    if (found.length > 0) return;
+    const done = await act.run(
+      reason === undefined ? props.input : ({ ...(props.input as object), reason: why } as InputOf<N>),
+    );
+    if (done !== undefined) props.onDone(done);
+  };
+  return (
+    <Dialog isOpen title={title} onClose={onClose} closeLabel={closeLabel}>
+      {props.children}
+      {reason === undefined ? null : (
+        <TextArea
+          name="reason"
+          label={reason.label}
+          hint={reason.hint}
+          isOptional={reason.missing === undefined}
+          value={why}
+          onInput={setWhy}
+          problems={problems}
+          lengthMax={1000}
+        />
+      )}
+      <Outcome of={act} working={t('design.commit.waiting')} />
+      <Button kind={props.kind ?? 'danger'} isBusy={act.isRunning} onClick={() => void run()}>
+        {props.action}
+      </Button>
+    </Dialog>
+  );
+}

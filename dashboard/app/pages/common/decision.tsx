@@ -1,0 +1,59 @@
+import { Button, Data, Summary } from '../../design/index.ts';
+import type { Asking } from '../../state/use-confirmation.ts';
+import type { Decision } from '../../worker/account/alert-calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { Question } from './confirm-dialog.tsx';
+
+/** A decision about a recovery, a guardianship or an erasure, with what its confirmation shows. */
+export interface Proposal {
+  decision: Decision;
+  /** Of the patient, or of the guardian where the patient decides about one. */
+  name: string;
+  /** Of a recovery's new keys. */
+  fingerprint?: string;
+}
+
+const CONSENTS: ReadonlySet<Decision['act']> = new Set([
+  'accept-guardian',
+  'vouch-guardian',
+  'endorse-recovery',
+]);
+
+export function DecisionButton({ onAsk, ...proposal }: Proposal & { onAsk: (proposal: Proposal) => void }) {
+  const { act } = proposal.decision;
+  return (
+    <Button
+      kind={CONSENTS.has(act) ? 'secondary' : 'danger'}
+      label={`${t(`alerts.${act}`)}: ${proposal.name}`}
+      onClick={() => onAsk(proposal)}
+    >
+      {t(`alerts.${act}`)}
+    </Button>
+  );
+}
+
+/** Says what a decision does, and to whom, before it is signed. */
+export function DecisionQuestion({
+  proposal,
+  ...answer
+}: { proposal: Proposal } & Pick<Asking<Proposal>, 'onClose' | 'onDone'>) {
+  const { decision, name, fingerprint } = proposal;
+  const { act } = decision;
+  const code =
+    'guardian' in decision
+      ? { label: t('alerts.guardian-number'), value: decision.guardian.replaceAll(/(.{8})(?=.)/g, '$1 ') }
+      : fingerprint && { label: t('alerts.fingerprint'), value: fingerprint };
+  return (
+    <Question
+      title={`${t(`alerts.${act}`)}: ${name}`}
+      call="account.decide"
+      input={decision}
+      action={t(`alerts.${act}.action`)}
+      kind={CONSENTS.has(act) ? 'primary' : 'danger'}
+      {...answer}
+    >
+      <p>{t(`alerts.${act}.text`, { name })}</p>
+      {code ? <Summary rows={[{ label: code.label, value: <Data isCode>{code.value}</Data> }]} /> : null}
+    </Question>
+  );
+}

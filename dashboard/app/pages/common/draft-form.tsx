@@ -1,0 +1,70 @@
+import { useState } from 'preact/hooks';
+import type { ComponentChildren } from 'preact';
+import { Button, DraftNote, ErrorSummary } from '../../design/index.ts';
+import type { ButtonKind, Problem } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useDraft } from '../../state/use-draft.ts';
+import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
+import type { DraftValues } from '../../worker/browser-store/drafts.ts';
+import { Outcome } from './action-status.tsx';
+
+interface KeptFormProps<N extends CallName, V extends DraftValues> {
+  /** What sends it. */
+  call: N;
+  /** Names the draft: one for each thing that can be written to. */
+  draft: string;
+  /** What the person typed; empty texts when there is nothing to keep. */
+  typed: V;
+  /** Puts a draft back into the form; nothing of it when the person lets it go. */
+  restore: (typed: Partial<V>) => void;
+  check: () => Problem[];
+  input: () => InputOf<N>;
+  onSent: (output: OutputOf<N>) => void;
+  /** On the button that sends it, and while that is done. */
+  action: string;
+  kind?: ButtonKind;
+  working: string;
+  /** Beside that button. */
+  more?: ComponentChildren;
+  children: (problems: readonly Problem[]) => ComponentChildren;
+}
+
+/**
+ * A form that is not lost: what was typed stays in this browser until it was sent, comes back after a reload, and stays in its
+ * fields when sending fails.
+ */
+export function KeptForm<N extends CallName, V extends DraftValues>(props: KeptFormProps<N, V>) {
+  const { restore } = props;
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const send = useAction(props.call);
+  const draft = useDraft(props.draft, props.typed, restore);
+  const submit = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
+    const found = props.check();
+    setProblems(found);
+    if (found.length > 0) return;
+    await draft.sending();
+    const sent = await send.run(props.input());
+    if (sent === undefined) return;
+    draft.drop();
+    props.onSent(sent);
+  };
+  const discard = (): void => {
+    restore({});
+    draft.drop();
+  };
+  return (
+    <form noValidate onSubmit={(event) => void submit(event)}>
+      <ErrorSummary problems={problems} />
+      <DraftNote restored={draft.restored} onDiscard={discard} />
+      {props.children(problems)}
+      <Outcome of={send} working={props.working} />
+      <div class="actions">
+        <Button type="submit" kind={props.kind ?? 'primary'} isBusy={send.isRunning}>
+          {props.action}
+        </Button>
+        {props.more}
+      </div>
+    </form>
+  );
+}

@@ -1,0 +1,19 @@
+import { Tag } from '../../design/index.ts';
+import type { Tone } from '../../design/index.ts';
+import type { GuardianshipState } from '../../worker/guardianships.ts';
+import { dateText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+
+const TONES = {
+  proposed: 'wait',
+  waiting: 'wait',
+  active: 'good',
+  ended: 'plain',
+  over: 'plain',
+} as const satisfies Record<GuardianshipState, Tone>;
+
+export function GuardianshipTag({ state, fromMs }: { state: GuardianshipState; fromMs: number }) {
+  return <Tag tone={TONES[state]}>{t(`ties.guardian.state.${state}`, { date: dateText(fromMs) })}</Tag>;
+}
+
+export const untilText = (untilMs: number): string => t('ties.guardian.until', { date: dateText(untilMs) });

@@ -1,0 +1,103 @@
+import './common.css';
+import { useRef, useState } from 'preact/hooks';
+import { Button, Data, Empty, Failure, Panel, Progress } from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { IdentityFields, missingIn } from './identity-fields.tsx';
+import type { Identity } from './identity-fields.tsx';
+
+/** Finds a patient whom nobody here knows by what her document says. Stands within forms, so it is none itself. */
+export function PatientSearch({ onFound }: { onFound: (patient: { id: string; name: string }) => void }) {
+  const [said, setSaid] = useState<Identity>();
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const [answer, setAnswer] = useState<OutputOf<'doctor.find-patient'>>();
+  const look = useAction('doctor.find-patient');
+  // The form around it is filled in while the institutions are asked.
+  const newest = useRef(onFound);
+  newest.current = onFound;
+  if (said === undefined)
+    return (
+      <Button kind="quiet" onClick={() => setSaid({ family: '', given: '', birthDate: '' })}>
+        {t('doctor.find.open')}
+      </Button>
+    );
+  const name = `${said.given} ${said.family}`.trim();
+  const find = async (): Promise<void> => {
+    const missing = missingIn(said, t('doctor.find.missing'));
+    setProblems(missing);
+    setAnswer(undefined);
+    if (missing.length > 0) return;
+    const next = await look.run(said);
+    setAnswer(next);
+    // Nobody in a hurry presses the only name once more.
+    const [only, ...others] = next?.found ?? [];
+    if (only !== undefined && others.length === 0 && next?.unchecked.length === 0)
+      newest.current({ id: only.id, name });
+  };
+  return (
+    <div
+      role="search"
+      onKeyDown={(event) => {
+        if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
+        event.preventDefault();
+        void find();
+      }}
+    >
+      <Panel title={t('doctor.find.open')}>
+        <div class="stack">
+          <IdentityFields
+            said={said}
+            onChange={(next) => {
+              setSaid(next);
+              setAnswer(undefined);
+            }}
+            labelOf={(field) => t(`doctor.find.${field}`)}
+            problems={problems}
+          />
+          <div class="actions">
+            <Button kind="secondary" isBusy={look.isRunning} onClick={() => void find()}>
+              {t('doctor.find.action')}
+            </Button>
+          </div>
+          {look.isRunning ? <Progress step={look.step} label={t('doctor.find.looking')} /> : null}
+          <Failure error={look.error} />
+          {answer === undefined ? null : <Answer answer={answer} name={name} onFound={onFound} />}
+        </div>
+      </Panel>
+    </div>
+  );
+}
+
+function Answer(props: {
+  answer: OutputOf<'doctor.find-patient'>;
+  /** As it was looked for. */
+  name: string;
+  onFound: (patient: { id: string; name: string }) => void;
+}) {
+  const { answer, name, onFound } = props;
+  return (
+    <div role="status">
+      {answer.found.length === 0 ? (
+        <Empty title={t('doctor.find.none')}>
+          <p>{t('doctor.find.none.text')}</p>
+        </Empty>
+      ) : (
+        <ul class="picks" aria-label={t('doctor.find.found')}>
+          {answer.found.map(({ id, home }) => (
+            <li key={id}>
+              <Button kind="secondary" onClick={() => onFound({ id, name })}>
+                <Data>{name}</Data> <span class="soft">{t('doctor.find.at', { home })}</span>
+              </Button>
+            </li>
+          ))}
+        </ul>
+      )}
+      {answer.unchecked.length === 0 ? null : (
+        <p>{t('doctor.find.unchecked', { names: listText(answer.unchecked) })}</p>
+      )}
+    </div>
+  );
+}

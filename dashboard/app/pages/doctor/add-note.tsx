@@ -1,0 +1,100 @@
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  CommitLine,
+  Link,
+  Notice,
+  Page as Frame,
+  PatientBanner,
+  TextArea,
+  TextField,
+} from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { navigate } from '../../router/location.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { Written } from '../../worker/record/write-records.ts';
+import { t } from '../../i18n/translate.ts';
+import { KeptForm } from '../common/draft-form.tsx';
+import { placeOf } from '../record/chart-location.ts';
+import { RecordReady } from '../record/access-guard.tsx';
+
+/** A note into the record of a patient of this doctor. */
+export function Page({ parameters }: PageProps) {
+  const patient = parameters['patient'] ?? '';
+  const state = useCall('record.holds', { patient });
+  const [written, setWritten] = useState<Written>();
+  const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
+  return (
+    <Frame title={t('doctor.note.title')} lead={t('doctor.note.lead')}>
+      <RecordReady state={state} place={placeOf({ patient })}>
+        {({ banner }) => <PatientBanner banner={banner} />}
+      </RecordReady>
+      {isRefused ? null : written === undefined ? (
+        <NoteForm patient={patient} onWritten={setWritten} />
+      ) : (
+        <Notice tone="good" title={t('doctor.note.done')}>
+          <CommitLine height={written.height} stored={written.holders} total={written.institutions} />
+          <p>
+            <Link to={`/doctor/patients/${patient}/records/${written.id}`}>{t('doctor.note.open')}</Link>
+          </p>
+        </Notice>
+      )}
+      <p>
+        <Link to={`/doctor/patients/${patient}`}>{t('doctor.record.back')}</Link>
+      </p>
+    </Frame>
+  );
+}
+
+function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written: Written) => void }) {
+  const [title, setTitle] = useState('');
+  const [text, setText] = useState('');
+  const check = (): Problem[] => [
+    ...(title.trim() === '' ? [{ field: 'note-title', text: t('doctor.note.name.missing') }] : []),
+    ...(text.trim() === '' ? [{ field: 'note-text', text: t('doctor.note.text.missing') }] : []),
+  ];
+  return (
+    <KeptForm
+      call="doctor.add-note"
+      draft={`note:${patient}`}
+      typed={{ title, text }}
+      restore={(typed) => {
+        setTitle(typed.title ?? '');
+        setText(typed.text ?? '');
+      }}
+      check={check}
+      input={() => ({ patient, title, text })}
+      onSent={onWritten}
+      action={t('doctor.note.action')}
+      working={t('doctor.note.working')}
+      more={
+        <Button kind="quiet" onClick={() => navigate(`/doctor/patients/${patient}`)}>
+          {t('design.cancel')}
+        </Button>
+      }
+    >
+      {(problems) => (
+        <>
+          <TextField
+            name="note-title"
+            label={t('doctor.note.name')}
+            value={title}
+            onInput={setTitle}
+            problems={problems}
+            lengthMax={120}
+          />
+          <TextArea
+            name="note-text"
+            label={t('doctor.note.text')}
+            value={text}
+            onInput={setText}
+            rows={10}
+            problems={problems}
+            lengthMax={20_000}
+          />
+        </>
+      )}
+    </KeptForm>
+  );
+}

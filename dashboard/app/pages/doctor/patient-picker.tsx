@@ -1,0 +1,87 @@
+import '../record/record.css';
+import { useState } from 'preact/hooks';
+import { Button, Data, TextField } from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { isNamed } from '../../i18n/name-match.ts';
+import { said } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+import { PatientSearch } from '../common/patient-search.tsx';
+import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+
+const SHOWN_MAX = 6;
+
+/**
+ * Whom it is about: somebody of whom something was shared with this doctor, by any part of the name, whoever has a card, or a document.
+ * `patient`: hex, empty while nobody is chosen.
+ */
+export function PatientChoice(props: {
+  patient: string;
+  onChange: (patient: string) => void;
+  problems?: readonly Problem[];
+  /** The field below a card of somebody whose name is not known. */
+  naming: { value: string; onInput: (name: string) => void; hint: string };
+}) {
+  const { patient, onChange, problems = [] } = props;
+  const state = useCall('doctor.known-patients', undefined);
+  const [text, setText] = useState(patient);
+  const known = state.kind === 'ready' ? state.value : [];
+  const [searched, setSearched] = useState<{ id: string; name: string }>();
+  const chosen =
+    known.find(({ id }) => id === patient)?.person ?? (searched?.id === patient ? searched : undefined);
+  const found = known.filter(({ person }) => isNamed(person.name, text)).slice(0, SHOWN_MAX);
+  const isStranger = state.kind === 'ready' && patient === '' && text.trim() !== '' && found.length === 0;
+  return (
+    <div class="stack">
+      <TextField
+        name="patient"
+        label={t('doctor.request.patient')}
+        hint={t('doctor.request.patient.hint')}
+        value={chosen !== undefined && text === patient ? chosen.name : text}
+        onInput={(next) => {
+          setText(next);
+          onChange(numberIn(next));
+        }}
+        problems={problems}
+        lengthMax={SCANNED_LENGTH_MAX}
+      />
+      {patient !== '' && chosen === undefined && state.kind !== 'loading' ? (
+        <TextField
+          name="name"
+          label={t('doctor.emergency.name')}
+          isOptional
+          lengthMax={120}
+          {...props.naming}
+        />
+      ) : null}
+      {patient !== '' || found.length === 0 ? null : (
+        <ul class="picks" aria-label={t('doctor.request.known')}>
+          {found.map(({ id, person }) => (
+            <li key={id}>
+              <Button
+                kind="secondary"
+                onClick={() => {
+                  setText(id);
+                  onChange(id);
+                }}
+              >
+                <Data>{person.name}</Data>
+                {person.born === '' ? null : <span class="soft"> {said({ date: person.born })}</span>}
+              </Button>
+            </li>
+          ))}
+        </ul>
+      )}
+      <p aria-live="polite">{isStranger ? t('doctor.request.stranger') : null}</p>
+      {patient !== '' ? null : (
+        <PatientSearch
+          onFound={(found) => {
+            setSearched(found);
+            setText(found.id);
+            onChange(found.id);
+          }}
+        />
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,37 @@
+import { Link, Page as Frame, PatientBanner } from '../../design/index.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useCall } from '../../state/use-call.ts';
+import { t } from '../../i18n/translate.ts';
+import { RecordChart } from '../record/patient-chart.tsx';
+import { placeOf } from '../record/chart-location.ts';
+
+/** The record of one patient: who she is, how she is, and everything that was written. */
+export function Page({ parameters }: PageProps) {
+  const place = placeOf(parameters);
+  const { patient } = place.whose;
+  // Who she is stands at once, however long her record is. What fails here fails there too, and is said there.
+  const whose = useCall('doctor.whose', { patient });
+  const actions = (
+    <>
+      <Link to={`${place.base}/search`} kind="secondary">
+        {t('doctor.patient.search')}
+      </Link>
+      <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary">
+        {t('doctor.patient.delegate')}
+      </Link>
+      <Link to={`/doctor/messages/${patient}`} kind="secondary">
+        {t('doctor.patient.message')}
+      </Link>
+      <Link to={`${place.base}/note`} kind="primary">
+        {t('doctor.patient.note')}
+      </Link>
+    </>
+  );
+  return (
+    <Frame title={t('doctor.patient.title')} isWide actions={whose.kind === 'failed' ? undefined : actions}>
+      <RecordChart place={place}>
+        {whose.kind === 'ready' ? <PatientBanner banner={whose.value} /> : null}
+      </RecordChart>
+    </Frame>
+  );
+}

@@ -1,0 +1,85 @@
+import '../record/record.css';
+import { Data, Page as Frame, Panel, Time } from '../../design/index.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
+import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
+import { t } from '../../i18n/translate.ts';
+import { Advice, useUnread } from '../messaging/consult.tsx';
+import { patientText } from '../common/name-text.ts';
+import { Ready } from '../common/call-result.tsx';
+import { exactMonthsText } from '../sharing/share-period.ts';
+import { RecordChart } from '../record/patient-chart.tsx';
+import { placeOf } from '../record/chart-location.ts';
+import { issuerText, PrintButton, ShareReceipts } from '../record/receipts.tsx';
+import { ShareOver } from '../record/access-guard.tsx';
+
+/** Somebody else's patient, as far as she is shared: opened through the institutions, each opening with a receipt. */
+export function Page({ parameters }: PageProps) {
+  const state = useCall('doctor.shared-grant', { grant: parameters['grant'] ?? '' });
+  const share = state.kind === 'ready' ? state.value : undefined;
+  return (
+    <Frame
+      title={share === undefined ? t('doctor.granted.title') : patientText(share.person, share.patient)}
+      lead={t('doctor.granted.lead')}
+      isWide
+      actions={share?.state === 'running' ? <PrintButton /> : undefined}
+    >
+      <Ready state={state}>{(ready) => <Share share={ready} />}</Ready>
+    </Frame>
+  );
+}
+
+function Share({ share }: { share: SharedGrant }) {
+  const { id: grant, categories } = share;
+  const isRunning = share.state === 'running';
+  const count = useUnread()[grant] ?? 0;
+  const advice = () => <Advice grant={grant} name={issuerText(share)} isRunning={isRunning} />;
+  const label = count === 0 ? t('doctor.granted.reply') : t('clinical.unread', { count });
+  return (
+    <>
+      <Terms share={share} />
+      {isRunning ? (
+        <>
+          <RecordChart
+            place={placeOf({ grant })}
+            categories={categories}
+            tabs={[{ id: 'advice', label, content: advice }]}
+          />
+          <ShareReceipts grant={grant} />
+        </>
+      ) : (
+        <>
+          <ShareOver />
+          {advice()}
+        </>
+      )}
+    </>
+  );
+}
+
+/** From whom, why, until when, and what. */
+function Terms({ share }: { share: SharedGrant }) {
+  const { home, issuerContact, message, purpose, expiresAtMs, periods } = share;
+  return (
+    <Panel title={t('doctor.granted.from', { name: issuerText(share), home })}>
+      {message === '' ? null : (
+        <p class="said">
+          <Data>{message}</Data>
+        </p>
+      )}
+      <p class="line-facts">
+        <span>{purposeName(purpose)}</span>
+        <span>
+          {t('doctor.granted.until')} <Time atMs={expiresAtMs} />
+        </span>
+        {issuerContact === '' ? null : <Data>{issuerContact}</Data>}
+        {periods.map(({ categories, months }) => (
+          <span key={categories.join()}>
+            {categoryNames(categories)}: {exactMonthsText(months)}
+          </span>
+        ))}
+      </p>
+    </Panel>
+  );
+}

@@ -1,0 +1,159 @@
+import { useState } from 'preact/hooks';
+import { DateField, TextArea, TextField } from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { session } from '../../state/session.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { InputOf, OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { localNow, typedNumber, withZone } from '../common/parse-input.ts';
+import { KeptForm } from '../common/draft-form.tsx';
+import { Ready } from '../common/call-result.tsx';
+
+type Entry = OutputOf<'entry.appointment'>;
+type Written = OutputOf<'entry.save-appointment'>;
+
+interface Place {
+  place: InputOf<'entry.appointment'>;
+  onWritten: (written: Written) => void;
+}
+
+/** As it is typed: the start without a zone, where the person is. */
+type Typed = Record<keyof Entry, string>;
+
+const MINUTES_MAX = 24 * 60;
+
+/** A new appointment, or one that is changed. */
+export function AppointmentForm(props: Place) {
+  const now = session.value;
+  // Most write down their own.
+  const who = now.kind === 'signed-in' && now.person.role === 'doctor' ? now.person.name : '';
+  return props.place.record === '' ? (
+    <Form {...props} initial={{ what: '', start: '', minutes: '30', who, place: '', note: '' }} />
+  ) : (
+    <Change {...props} />
+  );
+}
+
+function Change(props: Place) {
+  const state = useCall('entry.appointment', props.place);
+  return (
+    <Ready state={state}>
+      {(entry) => <Form {...props} initial={typedOf(entry)} stored={entry.start} />}
+    </Ready>
+  );
+}
+
+const typedOf = (entry: Entry): Typed => ({
+  ...entry,
+  start: entry.start === '' ? '' : localNow(Date.parse(entry.start)),
+  minutes: String(entry.minutes),
+});
+
+function problemsOf({ what, start, minutes }: Typed, before: string): Problem[] {
+  const startMs = new Date(start).getTime();
+  const length = typedNumber(minutes);
+  // What has taken place can still be put right.
+  const isAhead = startMs > Date.now() || start === before;
+  return [
+    ...(what.trim() === '' ? [{ field: 'what', text: t('entry.appointment.what.missing') }] : []),
+    ...(Number.isNaN(startMs) || !isAhead
+      ? [{ field: 'start', text: t('entry.appointment.start.wrong') }]
+      : []),
+    ...(Number.isInteger(length) && length > 0 && length <= MINUTES_MAX
+      ? []
+      : [{ field: 'minutes', text: t('entry.appointment.minutes.wrong') }]),
+  ];
+}
+
+/** `stored`: the start as it was written, which stays when nobody changes it. */
+function Form({ place, initial, stored, onWritten }: Place & { initial: Typed; stored?: string }) {
+  const [typed, setTyped] = useState(initial);
+  const isTyped = Object.entries(initial).some(([field, text]) => typed[field as keyof Typed] !== text);
+  const input = () => {
+    const isMoved = stored === undefined || typed.start !== initial.start;
+    const start = isMoved ? withZone(typed.start) : stored;
+    return { ...place, entry: { ...typed, start, minutes: typedNumber(typed.minutes) } };
+  };
+  return (
+    <KeptForm
+      call="entry.save-appointment"
+      draft={`appointment:${place.patient}:${place.record}`}
+      typed={isTyped ? typed : { what: '', start: '', minutes: '', who: '', place: '', note: '' }}
+      restore={(kept) => setTyped({ ...initial, ...kept })}
+      check={() => problemsOf(typed, initial.start)}
+      input={input}
+      onSent={onWritten}
+      action={t('entry.save')}
+      working={t('design.commit.waiting')}
+    >
+      {(problems) => (
+        <Fields
+          typed={typed}
+          set={(part) => setTyped((before) => ({ ...before, ...part }))}
+          problems={problems}
+        />
+      )}
+    </KeptForm>
+  );
+}
+
+function Fields(props: { typed: Typed; set: (part: Partial<Typed>) => void; problems: readonly Problem[] }) {
+  const { typed, set, problems } = props;
+  return (
+    <>
+      <TextField
+        name="what"
+        label={t('entry.appointment.what')}
+        hint={t('entry.appointment.what.hint')}
+        value={typed.what}
+        onInput={(what) => set({ what })}
+        problems={problems}
+        lengthMax={200}
+      />
+      <DateField
+        name="start"
+        label={t('entry.appointment.start')}
+        value={typed.start}
+        onInput={(start) => set({ start })}
+        problems={problems}
+        withTime
+      />
+      <TextField
+        name="minutes"
+        label={t('entry.appointment.minutes')}
+        value={typed.minutes}
+        onInput={(minutes) => set({ minutes })}
+        problems={problems}
+        inputMode="numeric"
+        width="short"
+        lengthMax={4}
+      />
+      <TextField
+        name="who"
+        label={t('entry.appointment.who')}
+        value={typed.who}
+        onInput={(who) => set({ who })}
+        isOptional
+        lengthMax={200}
+      />
+      <TextField
+        name="place"
+        label={t('entry.appointment.place')}
+        value={typed.place}
+        onInput={(place) => set({ place })}
+        isOptional
+        lengthMax={200}
+      />
+      <TextArea
+        name="note"
+        label={t('entry.appointment.note')}
+        hint={t('entry.appointment.note.hint')}
+        value={typed.note}
+        onInput={(note) => set({ note })}
+        rows={3}
+        isOptional
+        lengthMax={1000}
+      />
+    </>
+  );
+}

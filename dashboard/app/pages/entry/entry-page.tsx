@@ -1,0 +1,227 @@
+import { useState } from 'preact/hooks';
+import {
+  CheckboxesField,
+  CommitLine,
+  Link,
+  Notice,
+  Page as Frame,
+  RadiosField,
+  TextArea,
+  TextField,
+} from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { path, query } from '../../router/location.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { InputOf, OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { AppointmentForm } from './appointment-form.tsx';
+import { KeptForm } from '../common/draft-form.tsx';
+import { RecordBanner } from '../record/record-banner.tsx';
+
+type Entry = OutputOf<'entry.read'>;
+type Kind = Entry['kind'];
+type Place = InputOf<'entry.read'>;
+type Written = OutputOf<'entry.save'>;
+
+const KINDS: readonly Kind[] = ['allergy', 'condition', 'drug'];
+const SEVERITIES = ['', 'mild', 'moderate', 'severe'] as const;
+const EMPTY = {
+  name: '',
+  detail: '',
+  severity: '',
+  since: '',
+  isOver: false,
+  note: '',
+  isNone: false,
+} as const;
+
+/** A new entry of the key information or a new appointment, or one that is corrected: `?record=`. */
+export function Page({ parameters }: PageProps) {
+  const isAppointment = parameters['kind'] === 'appointment';
+  const kind = KINDS.find((one) => one === parameters['kind']) ?? 'condition';
+  const record = new URLSearchParams(query.value).get('record') ?? '';
+  const place = { patient: parameters['patient'] ?? '', record };
+  const base = path.value.split('/entries/')[0] ?? '';
+  const [written, setWritten] = useState<Written>();
+  const isNew = record === '';
+  return (
+    <Frame
+      title={t(isNew ? `entry.${isAppointment ? 'appointment' : kind}.title` : 'entry.correct.title')}
+      lead={t(isNew ? 'entry.lead' : 'entry.correct.lead')}
+    >
+      {path.value.startsWith('/doctor/') ? <RecordBanner patient={place.patient} /> : null}
+      {written === undefined ? (
+        isAppointment ? (
+          <AppointmentForm place={place} onWritten={setWritten} />
+        ) : isNew ? (
+          <Form place={place} initial={{ ...EMPTY, kind }} onWritten={setWritten} />
+        ) : (
+          <Correction place={place} onWritten={setWritten} />
+        )
+      ) : (
+        <div role="status">
+          <Notice tone="good" title={t('entry.done')}>
+            <CommitLine height={written.height} stored={written.holders} total={written.institutions} />
+          </Notice>
+          {isAppointment ? null : <MissedSummary patient={place.patient} />}
+        </div>
+      )}
+      <p>
+        <Link to={base}>{t('entry.back')}</Link>
+      </p>
+    </Frame>
+  );
+}
+
+/** Who has just entered an allergy must not believe that a doctor in an emergency will read of it. */
+function MissedSummary({ patient }: { patient: string }) {
+  const state = useCall('entry.misses-summary', { patient });
+  return state.kind === 'ready' && state.value ? (
+    <Notice tone="wait" title={t('entry.missed')}>
+      <p>{t('entry.missed.text')}</p>
+    </Notice>
+  ) : null;
+}
+
+function Correction({ place, onWritten }: { place: Place; onWritten: (written: Written) => void }) {
+  const state = useCall('entry.read', place);
+  return (
+    <Ready state={state}>{(entry) => <Form place={place} initial={entry} onWritten={onWritten} />}</Ready>
+  );
+}
+
+/** Arabic digits are digits too. */
+const plainDate = (text: string): string =>
+  text.trim().replaceAll(/[٠-٩]/g, (digit) => String(digit.charCodeAt(0) - 0x660));
+
+function problemsOf({ name, since, isNone }: Entry): Problem[] {
+  const date = plainDate(since);
+  const isDate = /^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.test(date);
+  const isPast = date <= new Date().toISOString().slice(0, date.length);
+  return [
+    ...(isNone || name.trim() !== '' ? [] : [{ field: 'name', text: t('entry.name.missing') }]),
+    ...(isNone || date === '' || (isDate && isPast)
+      ? []
+      : [{ field: 'since', text: t('entry.since.wrong') }]),
+  ];
+}
+
+function Form(props: { place: Place; initial: Entry; onWritten: (written: Written) => void }) {
+  const { place, initial } = props;
+  const [entry, setEntry] = useState(initial);
+  const set = (part: Partial<Entry>): void => setEntry((before) => ({ ...before, ...part }));
+  const { name, detail, since, note } = entry;
+  const isTyped = name !== initial.name || detail !== initial.detail || note !== initial.note;
+  const said = entry.isNone
+    ? { ...EMPTY, kind: entry.kind, isNone: true }
+    : { ...entry, since: plainDate(since) };
+  return (
+    <KeptForm
+      call="entry.save"
+      draft={`entry:${place.patient}:${place.record}:${initial.kind}`}
+      typed={isTyped ? { name, detail, since, note } : { name: '', detail: '', since: '', note: '' }}
+      restore={(typed) => setEntry({ ...initial, ...typed })}
+      check={() => problemsOf(entry)}
+      input={() => ({ ...place, entry: said })}
+      onSent={props.onWritten}
+      action={t('entry.save')}
+      working={t('design.commit.waiting')}
+    >
+      {(problems) => (
+        <>
+          {entry.isNone ? null : <Fields entry={entry} set={set} problems={problems} />}
+          {place.record === '' && !isTyped ? (
+            <NoneKnown patient={place.patient} entry={entry} set={set} />
+          ) : null}
+        </>
+      )}
+    </KeptForm>
+  );
+}
+
+/** Offered where the record has none: that nothing is known is no answer beside an allergy. */
+function NoneKnown(props: { patient: string; entry: Entry; set: (part: Partial<Entry>) => void }) {
+  const { patient, entry, set } = props;
+  const { kind, isNone } = entry;
+  const has = useCall('entry.has', { patient, kind });
+  if (has.kind !== 'ready' || has.value) return null;
+  return (
+    <CheckboxesField
+      name="none"
+      label={t('entry.none')}
+      values={isNone ? ['none'] : []}
+      onChange={(chosen) => set({ isNone: chosen.length > 0 })}
+      choices={[{ value: 'none', label: t(`entry.${kind}.none`) }]}
+    />
+  );
+}
+
+function Fields(props: { entry: Entry; set: (part: Partial<Entry>) => void; problems: readonly Problem[] }) {
+  const { entry, set, problems } = props;
+  const { kind } = entry;
+  return (
+    <>
+      <TextField
+        name="name"
+        label={t(`entry.${kind}.name`)}
+        hint={t(`entry.${kind}.name.hint`)}
+        value={entry.name}
+        onInput={(name) => set({ name })}
+        problems={problems}
+        lengthMax={200}
+      />
+      {kind === 'condition' ? null : (
+        <TextField
+          name="detail"
+          label={t(`entry.${kind}.detail`)}
+          hint={t(`entry.${kind}.detail.hint`)}
+          value={entry.detail}
+          onInput={(detail) => set({ detail })}
+          isOptional
+          lengthMax={400}
+        />
+      )}
+      {kind === 'allergy' && entry.detail.trim() !== '' ? (
+        <RadiosField
+          name="severity"
+          label={t('entry.severity')}
+          value={entry.severity}
+          onChange={(severity) => set({ severity })}
+          choices={SEVERITIES.map((value) => ({
+            value,
+            label: t(value === '' ? 'entry.severity.unknown' : `entry.severity.${value}`),
+          }))}
+        />
+      ) : null}
+      <TextField
+        name="since"
+        label={t('entry.since')}
+        hint={t('entry.since.hint')}
+        value={entry.since}
+        onInput={(since) => set({ since })}
+        problems={problems}
+        width="short"
+        isOptional
+        lengthMax={10}
+      />
+      <CheckboxesField
+        name="over"
+        label={t('entry.state')}
+        values={entry.isOver ? ['over'] : []}
+        onChange={(chosen) => set({ isOver: chosen.length > 0 })}
+        choices={[{ value: 'over', label: t(`entry.${kind}.over`) }]}
+      />
+      <TextArea
+        name="note"
+        label={t('entry.note')}
+        value={entry.note}
+        onInput={(note) => set({ note })}
+        rows={3}
+        isOptional
+        lengthMax={1000}
+      />
+    </>
+  );
+}

@@ -1,0 +1,67 @@
+import { Data, Link, Panel } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { AppointmentView } from '../../worker/entry/upcoming-appointments.ts';
+import { dateText, dayText, minuteText, writtenDayText } from '../../i18n/format.ts';
+import { said } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+
+/** Appointments that lie ahead, and a way to one more. `patient`: hex, empty for one's own; `base`: where the pages of the record are. */
+export function Appointments(props: {
+  patient?: string;
+  base: string;
+  /** False when the reader may be missing records. */
+  isComplete: boolean;
+  /** Nothing else on the page says why the record does not open. */
+  isAlone?: boolean;
+}) {
+  const { patient = '', base, isComplete, isAlone = false } = props;
+  const state = useCall('contact.appointments', { patient });
+  if (state.kind === 'failed' && isAlone) return <Ready state={state}>{() => null}</Ready>;
+  if (state.kind !== 'ready') return null;
+  const title = said({ word: 'section.appointments' });
+  const add = (
+    <Link to={`${base}/entries/appointment`} label={`${t('clinical.add')}: ${title}`}>
+      {t('clinical.add')}
+    </Link>
+  );
+  if (state.value.length === 0)
+    return (
+      <p class="soft">
+        {t(isComplete ? 'clinical.ahead.none' : 'clinical.ahead.unknown')} {add}
+      </p>
+    );
+  // What takes place stands before what was called off.
+  const lines = state.value.toSorted((one, other) => Number(one.isOff) - Number(other.isOff));
+  return (
+    <Panel title={title} actions={add}>
+      <ul class="lines">
+        {lines.map((one) => (
+          <Appointment key={one.id} one={one} base={base} />
+        ))}
+      </ul>
+    </Panel>
+  );
+}
+
+function Appointment({ one, base }: { one: AppointmentView; base: string }) {
+  const { id, what, aside, status, isOff, start } = one;
+  const startMs = Date.parse(start);
+  // A day alone is the same day everywhere; a time is that of who reads.
+  const when =
+    start.length > 10
+      ? minuteText(startMs).replace(dateText(startMs), dayText(startMs))
+      : writtenDayText(start);
+  const Head = isOff ? 's' : 'span';
+  return (
+    <li>
+      <a class="line-title" href={`${base}/records/${id}`}>
+        <Head>
+          <Data>{when}</Data>: {said(what)}
+        </Head>
+      </a>
+      <span class="line-end">{said(status)}</span>
+      <span class="line-facts">{said(aside)}</span>
+    </li>
+  );
+}

@@ -1,0 +1,134 @@
+import { useEffect, useState } from 'preact/hooks';
+import { Button, Tag, TextArea } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import { minuteText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+import { KeptForm } from '../common/draft-form.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { Talk } from './message-thread.tsx';
+import type { Said } from './message-thread.tsx';
+import { Outcome } from '../common/action-status.tsx';
+import { count } from '../../state/watch-tasks.ts';
+
+/** As `ADVICE_LENGTH_MAX`. */
+const LENGTH_MAX = 4_000;
+
+interface AdviceProps {
+  grant: string;
+  /** Of the other. */
+  name: string;
+  isRunning: boolean;
+  /** The patient (hex) into whose record the reader, her doctor, may put an answer. */
+  record?: string;
+}
+
+/** By share: how many notes are new; nothing for one under which nobody wrote. */
+export type Unread = Readonly<Record<string, number>>;
+
+export function useUnread(): Unread {
+  const state = useCall('contact.unread-advice', undefined);
+  return state.kind === 'ready' ? state.value : {};
+}
+
+/** Under a share that one gave: nothing until the doctor who has it answered. `unread`: undefined until then. */
+export function Answers({ unread, ...advice }: AdviceProps & { unread: number | undefined }) {
+  const [isOpen, setOpen] = useState(false);
+  if (unread === undefined) return null;
+  return (
+    <details class="answers" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        {t('contact.advice.answers', { name: advice.name })} <UnreadTag unread={unread} />
+      </summary>
+      {isOpen ? <Advice {...advice} /> : null}
+    </details>
+  );
+}
+
+export const UnreadTag = ({ unread = 0 }: { unread: number | undefined }) =>
+  unread === 0 ? null : <Tag tone="wait">{t('clinical.unread', { count: unread })}</Tag>;
+
+/** What the one who shared and the doctor who was asked write to each other, for either of them. */
+export function Advice({ grant, name, isRunning, record }: AdviceProps) {
+  const state = useCall('contact.advice', { grant });
+  const newest = state.kind === 'ready' ? (state.value.notes.at(-1)?.id ?? '') : undefined;
+  useEffect(() => {
+    // What was fetched is read, and the count in the menu says so at once.
+    if (newest !== undefined) void count();
+  }, [newest]);
+  const below = (one: Said) =>
+    record === undefined || one.isOwn ? null : <ToRecord patient={record} name={name} said={one} />;
+  return (
+    <div class="stack advice no-print">
+      <Ready state={state}>
+        {({ notes, unopened }) => (
+          <>
+            {notes.length === 0 ? null : <Talk said={notes} name={name} below={below} />}
+            {unopened === 0 ? null : <p>{t('contact.advice.unopened', { count: unopened })}</p>}
+          </>
+        )}
+      </Ready>
+      {isRunning ? <AdviceForm grant={grant} name={name} after={newest ?? ''} onSent={state.reload} /> : null}
+    </div>
+  );
+}
+
+function AdviceForm(props: { grant: string; name: string; after: string; onSent: () => void }) {
+  const { grant, name, after } = props;
+  const [text, setText] = useState('');
+  const [isSent, setSent] = useState(false);
+  const field = `advice-${grant.slice(0, 16)}`;
+  return (
+    <KeptForm
+      call="contact.send-advice"
+      draft={`advice:${grant}`}
+      typed={{ text }}
+      restore={(typed) => setText(typed.text ?? '')}
+      check={() => (text.trim() === '' ? [{ field, text: t('contact.text.missing') }] : [])}
+      input={() => ({ grant, text, after })}
+      onSent={() => {
+        setText('');
+        setSent(true);
+        props.onSent();
+      }}
+      action={t('contact.advice.send')}
+      working={t('contact.sending')}
+      more={<span role="status">{isSent && text === '' ? t('contact.advice.sent') : null}</span>}
+    >
+      {(problems) => (
+        <TextArea
+          name={field}
+          label={t('contact.advice.text', { name })}
+          hint={t('contact.advice.readers')}
+          value={text}
+          onInput={setText}
+          rows={3}
+          problems={problems}
+          lengthMax={LENGTH_MAX}
+        />
+      )}
+    </KeptForm>
+  );
+}
+
+/** As a note of the doctor in charge, which says whose words they are. */
+function ToRecord({ patient, name, said }: { patient: string; name: string; said: Said }) {
+  const add = useAction('doctor.add-note');
+  const [isAdded, setAdded] = useState(false);
+  const run = async (): Promise<void> => {
+    const title = t('doctor.advice.title', { name, time: minuteText(said.timeMs) });
+    setAdded((await add.run({ patient, title, text: said.text })) !== undefined);
+  };
+  return (
+    <div class="soft" role="status">
+      <Outcome of={add} />
+      {isAdded ? (
+        t('doctor.note.done')
+      ) : (
+        <Button kind="quiet" isBusy={add.isRunning} onClick={() => void run()}>
+          {t('doctor.advice.add')}
+        </Button>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,67 @@
+import '../record/record.css';
+import { Data, Empty, Link, Page as Frame, Panel, Tag, Time } from '../../design/index.ts';
+import { session } from '../../state/session.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { personText } from '../common/name-text.ts';
+import { Ready } from '../common/call-result.tsx';
+
+type Line = OutputOf<'contact.people'>[number];
+
+/** With whom somebody writes. */
+export function PeoplePage() {
+  const now = session.value;
+  const role = now.kind === 'signed-in' && now.person.role === 'doctor' ? 'doctor' : 'patient';
+  const state = useCall('contact.people', undefined);
+  return (
+    <Frame title={t('contact.title')} lead={t(`contact.lead.${role}`)}>
+      <Ready state={state}>
+        {(people) =>
+          people.length === 0 ? (
+            <Empty title={t(`contact.nobody.${role}`)}>
+              <p>{t(`contact.nobody.${role}.text`)}</p>
+              <Link to={role === 'doctor' ? '/doctor/patients' : '/patient/doctors'}>
+                {t(`contact.nobody.${role}.link`)}
+              </Link>
+            </Empty>
+          ) : (
+            <Panel>
+              <ul class="lines">
+                {people.map((line) => (
+                  <Person key={line.id} line={line} to={`/${role}/messages/${line.id}`} />
+                ))}
+              </ul>
+            </Panel>
+          )
+        }
+      </Ready>
+    </Frame>
+  );
+}
+
+function Person({ line, to }: { line: Line; to: string }) {
+  const { name, id, unread, newestMs, isOpen } = line;
+  return (
+    <li>
+      <a class="line-title" href={to}>
+        <Data>{personText(name, id)}</Data>
+      </a>
+      {unread === 0 ? null : (
+        <span class="line-end">
+          <Tag tone="busy">{t('clinical.unread', { count: unread })}</Tag>
+        </span>
+      )}
+      <span class="line-facts">
+        {newestMs === null ? (
+          t('contact.nothing')
+        ) : (
+          <span>
+            {t('contact.newest')} <Time atMs={newestMs} />
+          </span>
+        )}
+        {isOpen ? null : <span>{t('contact.over')}</span>}
+      </span>
+    </li>
+  );
+}

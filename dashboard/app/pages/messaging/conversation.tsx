@@ -1,0 +1,106 @@
+import { useEffect, useState } from 'preact/hooks';
+import { Button, Empty, Link, Notice, Page as Frame } from '../../design/index.ts';
+import { session } from '../../state/session.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { CallState } from '../../state/use-call.ts';
+import { call } from '../../worker/rpc/call.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { personText } from '../common/name-text.ts';
+import { RecordBanner } from '../record/record-banner.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { MessageForm } from './message-form.tsx';
+import { Talk } from './message-thread.tsx';
+import { count } from '../../state/watch-tasks.ts';
+
+type Conversation = OutputOf<'contact.conversation'>;
+
+/** Messages that are opened at first, and with each look further back. */
+const SHOWN = 50;
+
+/** What a patient and a doctor wrote to each other, for either of them. */
+export function ConversationPage({ person }: { person: string }) {
+  const [count, setCount] = useState(SHOWN);
+  const now = session.value;
+  const isDoctor = now.kind === 'signed-in' && now.person.role === 'doctor';
+  const state = useCall('contact.conversation', { person, count });
+  useRead(person, state);
+  const talk = state.kind === 'ready' ? state.value : undefined;
+  const name = personText(talk?.name ?? '', person);
+  return (
+    <Frame
+      title={talk === undefined ? t('contact.title') : t('contact.with', { name })}
+      lead={isDoctor ? undefined : t('contact.urgent.patient')}
+    >
+      {isDoctor ? <RecordBanner patient={person} /> : null}
+      {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
+        <Ready state={state}>
+          {(ready) =>
+            ready.messages.length === 0 && state.kind === 'ready' && state.isReloading ? null : (
+              <Messages talk={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
+            )
+          }
+        </Ready>
+      )}
+      {talk === undefined ? null : talk.isOpen ? (
+        <MessageForm
+          person={person}
+          role={isDoctor ? 'doctor' : 'patient'}
+          answers={answeredBy(talk)}
+          onSent={state.reload}
+        />
+      ) : (
+        <Notice>
+          <p>{t('contact.over.text', { name })}</p>
+        </Notice>
+      )}
+      <p>
+        <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('contact.back')}</Link>
+      </p>
+    </Frame>
+  );
+}
+
+/** The newest message, when the other wrote it. */
+function answeredBy({ messages }: Conversation): string {
+  const newest = messages.at(-1);
+  return newest === undefined || newest.isOwn ? '' : newest.message;
+}
+
+/** What stands on a screen that somebody looks at is read, and the count in the menu says so at once. */
+function useRead(person: string, state: CallState<Conversation>): void {
+  const height = state.kind === 'ready' && !state.isReloading ? state.value.height : undefined;
+  useEffect(() => {
+    if (height === undefined) return;
+    const mark = (): void => {
+      if (document.hidden) return;
+      void call('contact.mark-read', { person, height })
+        .then(count)
+        .catch(() => undefined);
+    };
+    mark();
+    document.addEventListener('visibilitychange', mark);
+    return () => document.removeEventListener('visibilitychange', mark);
+  }, [person, height]);
+}
+
+function Messages(props: { talk: Conversation; name: string; onOlder: () => void }) {
+  const { talk, name, onOlder } = props;
+  if (talk.messages.length === 0) {
+    return (
+      <Empty title={t('contact.empty')}>
+        <p>{t('contact.empty.text')}</p>
+      </Empty>
+    );
+  }
+  return (
+    <>
+      {talk.left === 0 ? null : (
+        <Button kind="secondary" onClick={onOlder}>
+          {t('contact.older', { count: talk.left })}
+        </Button>
+      )}
+      <Talk said={talk.messages} name={name} />
+    </>
+  );
+}

@@ -1,0 +1,57 @@
+import { useState } from 'preact/hooks';
+import { Agreed, TextArea } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { KeptForm } from '../common/draft-form.tsx';
+
+/** As many characters as a message may have. */
+const LENGTH_MAX = 4_000;
+
+export function MessageForm(props: {
+  /** To whom, hex. */
+  person: string;
+  /** Of who writes. */
+  role: 'patient' | 'doctor';
+  answers: string;
+  onSent: () => void;
+}) {
+  const { person, role, answers } = props;
+  const [text, setText] = useState('');
+  const [height, setHeight] = useState<number>();
+  const type = (typed: string): void => {
+    setText(typed);
+    setHeight(undefined);
+  };
+  return (
+    <>
+      <KeptForm
+        call="contact.send"
+        draft={`message:${person}`}
+        typed={{ text }}
+        restore={(typed) => setText(typed.text ?? '')}
+        check={() => (text.trim() === '' ? [{ field: 'message', text: t('contact.text.missing') }] : [])}
+        input={() => ({ person, text, answers })}
+        onSent={(sent) => {
+          setText('');
+          setHeight(sent.height);
+          props.onSent();
+        }}
+        action={t('contact.send')}
+        working={t('contact.sending')}
+      >
+        {(problems) => (
+          <TextArea
+            name="message"
+            label={t('contact.text')}
+            hint={t(`contact.readers.${role}`)}
+            value={text}
+            onInput={type}
+            rows={4}
+            problems={problems}
+            lengthMax={LENGTH_MAX}
+          />
+        )}
+      </KeptForm>
+      <Agreed height={height} what={t('contact.sent')} />
+    </>
+  );
+}

@@ -1,0 +1,109 @@
+import '../record/record.css';
+import { Data, Link, Notice, Page as Frame, Panel, Summary, Time } from '../../design/index.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { AccessLine } from '../../worker/patient/audit-entries.ts';
+import { listText } from '../../i18n/locale.ts';
+import { said } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+import { actorText, actText } from './audit-text.ts';
+import { ReadLine } from '../record/resource-row.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { personText } from '../common/name-text.ts';
+
+interface LineView {
+  line: AccessLine;
+  signers: string[];
+  blockHash: string;
+}
+
+const RECORDS_SHOWN_MAX = 64;
+
+export function Page({ parameters }: PageProps) {
+  const state = useCall('patient.line', { position: Number(parameters['position']) });
+  return (
+    <Frame title={t('patient.line.title')}>
+      <Ready state={state}>{(view) => <Line {...view} />}</Ready>
+      <p>
+        <Link to="/patient/accesses">{t('design.back')}</Link>
+      </p>
+    </Frame>
+  );
+}
+
+function Line({ line, signers, blockHash }: LineView) {
+  return (
+    <>
+      <Panel title={actText(line)}>
+        <Summary
+          rows={[
+            { label: t('patient.line.who'), value: <Data>{actorText(line)}</Data> },
+            ...(line.subject === ''
+              ? []
+              : [{ label: t('patient.line.whom'), value: personText(line.subjectName, line.subject) }]),
+            { label: t('patient.line.when'), value: <Time atMs={line.timeMs} withSeconds /> },
+            { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${line.certainty}`) },
+            ...(line.records.length === 0
+              ? []
+              : [{ label: t('patient.line.records'), value: <Records ids={line.records} /> }]),
+          ]}
+        />
+        <details>
+          <summary>{t('patient.line.proof')}</summary>
+          <Summary
+            rows={[
+              {
+                label: t('patient.line.block'),
+                value: (
+                  <>
+                    <Data>{line.height}</Data> <Data isCode>{blockHash}</Data>
+                  </>
+                ),
+              },
+              { label: t('patient.line.transaction'), value: <Data isCode>{line.transaction}</Data> },
+              { label: t('patient.line.signed'), value: <Data>{listText(signers)}</Data> },
+            ]}
+          />
+        </details>
+      </Panel>
+      {line.isOwn ? null : (
+        <Notice title={t('patient.line.unknown')}>
+          <p>{t('patient.line.unknown.text')}</p>
+          {line.kind.startsWith('emergency.') ? (
+            <Link to="/patient/emergency">{t('patient.home.emergency.look')}</Link>
+          ) : (
+            <Link to="/patient/sharing">{t('patient.line.unknown.revoke')}</Link>
+          )}
+        </Notice>
+      )}
+    </>
+  );
+}
+
+/** By what they are: a number says nothing of what somebody has read. */
+function Records({ ids }: { ids: readonly string[] }) {
+  const state = useCall('record.some', { patient: '', ids: ids.slice(0, RECORDS_SHOWN_MAX) });
+  return (
+    <Ready state={state}>
+      {(lines) => (
+        <ul class="lines">
+          {lines.map(({ id, read }) => (
+            <li key={id}>
+              {read === null ? (
+                <a href={`/patient/records/${id}`}>{t('clinical.untitled')}</a>
+              ) : (
+                <>
+                  <ReadLine read={read} href={`/patient/records/${id}`} />
+                  <span class="line-facts">{said(read.time)}</span>
+                </>
+              )}
+            </li>
+          ))}
+          {lines.length < ids.length ? (
+            <li>{t('patient.line.others', { count: ids.length - lines.length })}</li>
+          ) : null}
+        </ul>
+      )}
+    </Ready>
+  );
+}

@@ -1,0 +1,177 @@
+import '../record/record.css';
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  Data,
+  Empty,
+  Notice,
+  Page as Frame,
+  Panel,
+  ProofLine,
+  RadiosField,
+  Tag,
+  Time,
+} from '../../design/index.ts';
+import { saveFile } from '../../design/save-file.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { AccessLine } from '../../worker/patient/audit-entries.ts';
+import type { RefusalLine } from '../../worker/patient/audit-log.ts';
+import { minuteText } from '../../i18n/format.ts';
+import { recordsIn, visitsOf } from '../../worker/patient/visits.ts';
+import { t } from '../../i18n/translate.ts';
+import { actText, hasSeen } from './audit-text.ts';
+import { Ready } from '../common/call-result.tsx';
+import { More, STEP } from '../common/show-more.tsx';
+import { personText } from '../common/name-text.ts';
+import { Outcome } from '../common/action-status.tsx';
+
+type Filter = 'seen' | 'others' | 'all';
+
+export function Page() {
+  const [limit, setLimit] = useState(2 * STEP);
+  const state = useCall('patient.audit', { limit });
+  const [filter, setFilter] = useState<Filter>('others');
+  return (
+    <Frame title={t('patient.accesses.title')} lead={t('patient.accesses.lead')} isWide>
+      <RadiosField<Filter>
+        name="filter"
+        label={t('patient.accesses.filter')}
+        value={filter}
+        onChange={setFilter}
+        choices={[
+          { value: 'others', label: t('patient.accesses.others') },
+          { value: 'seen', label: t('patient.accesses.seen') },
+          { value: 'all', label: t('patient.accesses.all') },
+        ]}
+      />
+      <Ready state={state}>
+        {(view) => (
+          <>
+            <Lines lines={view.lines.filter((line) => isShown(line, filter))} isWhole={view.older === 0} />
+            <More older={view.older} onMore={() => setLimit(2 * view.lines.length)} />
+            {view.older === 0 ? <ProofLine {...view.proof} /> : null}
+            <Refused refusals={view.refusals} />
+            <Keep />
+            <Notice title={t('patient.accesses.certainty.title')}>
+              <p>{t('patient.accesses.certainty.text')}</p>
+            </Notice>
+          </>
+        )}
+      </Ready>
+    </Frame>
+  );
+}
+
+const isShown = (line: AccessLine, filter: Filter): boolean =>
+  filter === 'all' || (!line.isOwn && (filter === 'others' || hasSeen(line)));
+
+function Lines({ lines: all, isWhole }: { lines: readonly AccessLine[]; isWhole: boolean }) {
+  const lines = visitsOf(all);
+  if (lines.length === 0) {
+    if (!isWhole) return null;
+    return (
+      <Empty title={t('patient.accesses.empty')}>
+        <p>{t('patient.accesses.empty.text')}</p>
+      </Empty>
+    );
+  }
+  return (
+    <section class="panel" aria-label={t('patient.accesses.list')}>
+      <ul class="lines">
+        {lines.map((visit) => (
+          <Visit key={visit.at(-1)?.position} lines={visit} />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+/** Whose name does not say where they work. */
+const ROLES = ['doctor', 'researcher', 'auditor'] as const;
+
+/** One line, or all of a visit under what they come to. */
+function Visit({ lines }: { lines: readonly AccessLine[] }) {
+  const [newest] = lines;
+  if (newest === undefined) return null;
+  const role = ROLES.find((one) => one === newest.actorRole);
+  const records = recordsIn(lines);
+  return (
+    <li>
+      {lines.length === 1 ? (
+        <a class="line-title" href={`/patient/accesses/${newest.position}`}>
+          {actText(newest)}
+        </a>
+      ) : (
+        <details>
+          <summary class="line-title">{actText({ ...newest, records })}</summary>
+          <ul class="lines">
+            {lines.map((line) => (
+              <li key={line.position}>
+                <a href={`/patient/accesses/${line.position}`}>{actText(line)}</a>
+                <Time atMs={line.timeMs} />
+              </li>
+            ))}
+          </ul>
+        </details>
+      )}
+      <span class="line-facts">
+        <Time atMs={newest.timeMs} />
+        {role === undefined ? null : (
+          <span>
+            {t(`shell.role.${role}`)}
+            {t('design.comma')}
+            <Data>{newest.actorHome}</Data>
+          </span>
+        )}
+        <Tag tone={newest.certainty === 'word' ? 'busy' : 'plain'}>
+          {t(`patient.accesses.certainty.${newest.certainty}`)}
+        </Tag>
+      </span>
+    </li>
+  );
+}
+
+const REASONS = ['grant-revoked', 'grant-expired', 'delegate-not-active', 'emergency-over'] as const;
+
+function Refused({ refusals }: { refusals: readonly RefusalLine[] }) {
+  if (refusals.length === 0) return null;
+  return (
+    <Panel title={t('patient.accesses.refused')}>
+      <p class="soft">{t('patient.accesses.refused.text')}</p>
+      <ul class="lines">
+        {refusals.map(({ delegate, delegateName, code, count, lastMs }) => (
+          <li key={`${delegate}/${code}/${lastMs}`}>
+            {t('patient.accesses.refused.line', {
+              name: personText(delegateName, delegate),
+              count,
+              time: minuteText(lastMs),
+              code: t(`patient.accesses.refused.${REASONS.find((one) => one === code) ?? 'other'}`),
+            })}
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  );
+}
+
+function Keep() {
+  const file = useAction('patient.audit-file');
+  const save = async (format: 'proof' | 'csv' | 'fhir'): Promise<void> => {
+    const made = await file.run({ format });
+    if (made !== undefined) saveFile(made);
+  };
+  return (
+    <Panel title={t('patient.accesses.save')}>
+      <p class="soft">{t('patient.accesses.save.text')}</p>
+      <div class="actions">
+        {(['proof', 'csv', 'fhir'] as const).map((format) => (
+          <Button key={format} kind="secondary" isBusy={file.isRunning} onClick={() => void save(format)}>
+            {t(`patient.accesses.save.${format}`)}
+          </Button>
+        ))}
+      </div>
+      <Outcome of={file} />
+    </Panel>
+  );
+}

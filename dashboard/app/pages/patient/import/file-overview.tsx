@@ -1,0 +1,120 @@
+import { Data, Notice, Table } from '../../../design/index.ts';
+import { unitText } from '#client/clinical';
+import type { ImportOverview } from '#client/clinical';
+import { numberText } from '../../../i18n/format.ts';
+import type { WordKey } from '../../../i18n/catalogue-en.ts';
+import { listText, manner } from '../../../i18n/locale.ts';
+import { said } from '../../../i18n/format-phrase.ts';
+import { t } from '../../../i18n/translate.ts';
+
+/** Types of FHIR as people call them; a rare one keeps its own name. */
+const TYPE_WORDS = new Map<string, WordKey>([
+  ['AllergyIntolerance', 'patient.import.kind.allergies'],
+  ['Appointment', 'patient.import.kind.appointments'],
+  ['CarePlan', 'patient.import.kind.plans'],
+  ['CareTeam', 'patient.import.kind.teams'],
+  ['Claim', 'patient.import.kind.bills'],
+  ['Condition', 'patient.import.kind.conditions'],
+  ['Device', 'patient.import.kind.devices'],
+  ['DiagnosticReport', 'patient.import.kind.reports'],
+  ['DocumentReference', 'patient.import.kind.documents'],
+  ['Encounter', 'patient.import.kind.visits'],
+  ['ExplanationOfBenefit', 'patient.import.kind.statements'],
+  ['FamilyMemberHistory', 'patient.import.kind.family'],
+  ['Goal', 'patient.import.kind.goals'],
+  ['ImagingStudy', 'patient.import.kind.images'],
+  ['Immunization', 'patient.import.kind.vaccinations'],
+  ['Medication', 'patient.import.kind.medicines'],
+  ['MedicationAdministration', 'patient.import.kind.given'],
+  ['MedicationRequest', 'patient.import.kind.prescriptions'],
+  ['MedicationStatement', 'patient.import.kind.taken'],
+  ['Observation', 'patient.import.kind.findings'],
+  ['Organization', 'patient.import.kind.institutions'],
+  ['Patient', 'patient.import.kind.person'],
+  ['Practitioner', 'patient.import.kind.staff'],
+  ['Procedure', 'patient.import.kind.procedures'],
+  ['Provenance', 'patient.import.kind.origin'],
+]);
+
+const day = (time: string | undefined): string =>
+  time === undefined ? '' : said({ date: time.slice(0, 10) });
+
+type People = ImportOverview['people'];
+
+/** What a file calls somebody; of several without a name, its own mark is all that tells them apart. */
+export function nameIn(people: People, { id, name }: People[number]): string {
+  return name ?? t(people.length === 1 ? 'patient.import.unnamed' : 'patient.import.unnamed.one', { id });
+}
+
+/** Why the reading ended, and what helps. */
+function failureText({ code, line }: NonNullable<ImportOverview['failure']>): string {
+  if (code === 'breaks-off' && line !== undefined) return t('patient.import.breaks', { line });
+  if (code === 'no-time-column' || code === 'no-measure-column') return t('patient.import.unreadable');
+  return t(code === 'no-table' ? 'patient.import.no-table' : 'patient.import.damaged');
+}
+
+/** What was understood of a file, before anything of it is stored. */
+export function FileOverview({ overview, isAsking }: { overview: ImportOverview; isAsking: boolean }) {
+  const { records, people, failure } = overview;
+  const others = people.filter(({ isOther }) => isOther === true);
+  const namesOf = (some: People): string => listText(some.map((one) => nameIn(people, one)));
+  const title =
+    records > 0 ? 'patient.import.found' : isAsking ? 'patient.import.open' : 'patient.import.nothing';
+  return (
+    <Notice
+      tone={others.length > 0 || (records === 0 && !isAsking) ? 'halt' : 'plain'}
+      title={t(title, { count: records })}
+    >
+      {people.length === 0 ? null : (
+        <p>
+          {t('patient.import.about')} <Data>{namesOf(people)}</Data>
+        </p>
+      )}
+      {others.length === 0 ? null : (
+        <p>
+          {t('patient.import.others')} <Data>{namesOf(others)}</Data>
+        </p>
+      )}
+      {failure === undefined ? null : <p>{failureText(failure)}</p>}
+    </Notice>
+  );
+}
+
+/** How many records of each kind, and from when. */
+export function FileKinds({ kinds }: Pick<ImportOverview, 'kinds'>) {
+  return kinds.length === 0 ? null : (
+    <Table
+      caption={t('patient.import.kinds')}
+      rows={kinds}
+      keyOf={({ what, unit }) => `${what} ${unit ?? ''}`}
+      columns={[
+        {
+          id: 'what',
+          label: t('patient.import.what'),
+          isHead: true,
+          cell: ({ what, unit }) => {
+            const word = unit === undefined ? TYPE_WORDS.get(what) : undefined;
+            return word === undefined ? <Data>{what}</Data> : t(word);
+          },
+        },
+        { id: 'count', label: t('patient.import.count'), cell: ({ count }) => numberText(count) },
+        {
+          id: 'unit',
+          label: t('patient.import.unit'),
+          cell: ({ unit }) => (
+            <span class="unbroken">
+              <Data>{manner().unit(unitText(unit))}</Data>
+            </span>
+          ),
+        },
+        {
+          id: 'time',
+          label: t('patient.import.range'),
+          cell: ({ first, last }) => (
+            <Data>{day(first) === day(last) ? day(first) : `${day(first)} – ${day(last)}`}</Data>
+          ),
+        },
+      ]}
+    />
+  );
+}

@@ -1,0 +1,186 @@
+import '../../record/document.css';
+import { Fragment } from 'preact';
+import { useState } from 'preact/hooks';
+import {
+  Agreed,
+  Button,
+  ErrorSummary,
+  Failure,
+  FileField,
+  Outcome,
+  Progress,
+} from '../../../design/index.ts';
+import type { Problem } from '../../../design/index.ts';
+import { idsOf, takenAmong } from '#client/clinical';
+import type { ImportAnswers, ImportOverview } from '#client/clinical';
+import { useAction } from '../../../state/use-action.ts';
+import type { ImportReport } from '../../../worker/patient/import.ts';
+import { numberText } from '../../../i18n/format.ts';
+import { t } from '../../../i18n/translate.ts';
+import { EXAMPLE_TABLE } from './example-csv.ts';
+import { EarlierImport } from './undo-import.tsx';
+import { LeftOutTable } from './skipped-rows.tsx';
+import { FileKinds, FileOverview } from './file-overview.tsx';
+import { hasQuestions, ImportQuestions, isWhoseClear } from './import-questions.tsx';
+import { Report } from './import-report.tsx';
+
+/** One file on its way into the record: what was said of it, what was found in it, what became of it. */
+function useImport() {
+  const [look, take, undo] = [
+    useAction('patient.look-at-file'),
+    useAction('patient.import'),
+    useAction('patient.undo-import'),
+  ];
+  const [file, setFile] = useState<File>();
+  const [answers, setAnswers] = useState<ImportAnswers>({});
+  const [overview, setOverview] = useState<ImportOverview>();
+  const [report, setReport] = useState<ImportReport>();
+  const [undoneAt, setUndoneAt] = useState<number>();
+  const lookAt = async (chosen: File, said: ImportAnswers): Promise<void> => {
+    setAnswers(said);
+    setOverview(undefined);
+    setOverview(await look.run({ file: chosen, answers: said }));
+  };
+  const choose = (chosen: File | undefined): void => {
+    setFile(chosen);
+    setReport(undefined);
+    setUndoneAt(undefined);
+    if (chosen !== undefined) void lookAt(chosen, {});
+  };
+  const store = async (chosen: File): Promise<void> => {
+    const resume = report === undefined || report.isDone ? {} : { resume: report };
+    const named = overview?.people ?? [];
+    const people = named.length === 0 ? {} : { people: idsOf(takenAmong(named, answers.people)) };
+    const said = { ...answers, ...people };
+    const next = await take.run({ file: chosen, answers: said, ...resume, isAgain: undoneAt !== undefined });
+    if (next !== undefined) setReport(next);
+  };
+  const takeBack = async (before: ImportReport): Promise<void> => {
+    const done = await undo.run(before);
+    if (done === undefined) return;
+    // Stopped in the middle: the rest is still there to take back.
+    setReport(done.left.length === 0 ? undefined : { ...before, ids: done.left, withdrawn: [] });
+    if (done.left.length === 0) setUndoneAt(done.height);
+  };
+  return { look, take, undo, file, answers, overview, report, undoneAt, lookAt, choose, store, takeBack };
+}
+
+/** A file from elsewhere: first what is in it and what it leaves open, then the storing, and the way back. */
+export function ImportFile() {
+  const one = useImport();
+  const { look, take, undo, file, overview, report } = one;
+  const [problems, setProblems] = useState<Problem[]>([]);
+  return (
+    <form
+      noValidate
+      onSubmit={(event) => {
+        event.preventDefault();
+        setProblems(file === undefined ? [{ field: 'import', text: t('patient.import.wrong.file') }] : []);
+        // Enter in a field sends a form also while its button is not there.
+        if (file !== undefined && isReady(one)) void one.store(file);
+      }}
+    >
+      <ErrorSummary problems={problems} />
+      <FileField
+        name="import"
+        label={t('patient.import.file')}
+        hint={t('patient.import.file.hint')}
+        problems={problems}
+        accept=".json,.ndjson,.jsonl,.xml,.csv,.tsv,.txt,.xlsx,.zip,.gz"
+        onChoose={(files) => one.choose(files[0])}
+      />
+      {look.isRunning ? <Progress step={look.step} label={t('patient.import.looking')} /> : null}
+      {one.undoneAt === undefined ? null : (
+        <Outcome>
+          <Agreed height={one.undoneAt} what={t('patient.import.undone')} />
+        </Outcome>
+      )}
+      {overview === undefined || report !== undefined ? null : <Understood one={one} overview={overview} />}
+      {take.isRunning ? <Running step={take.step} /> : null}
+      {undo.isRunning ? <Progress step={undo.step} label={t('patient.import.undoing')} /> : null}
+      {[look, take, undo].map(({ error }, i) => (
+        <Failure key={i} error={error} />
+      ))}
+      {report === undefined || take.isRunning ? null : (
+        <Outcome>
+          <Report report={report} />
+        </Outcome>
+      )}
+      <Buttons one={one} />
+      {file === undefined || look.error !== undefined || overview?.records === 0 ? <Example /> : null}
+      {file === undefined ? <EarlierImport /> : null}
+    </form>
+  );
+}
+
+function Example() {
+  return (
+    <details>
+      <summary>{t('patient.import.example')}</summary>
+      <p>{t('patient.import.example.text')}</p>
+      <pre class="source" dir="ltr" tabIndex={0} translate={false}>
+        {EXAMPLE_TABLE}
+      </pre>
+    </details>
+  );
+}
+
+/** What was found, then what the person can answer, then the rest. */
+function Understood({ one, overview }: { one: ReturnType<typeof useImport>; overview: ImportOverview }) {
+  const { file } = one;
+  const isAsking = file !== undefined && hasQuestions(overview, one.answers);
+  // After an undo, that is what has to be heard.
+  const Box = one.undoneAt === undefined ? Outcome : Fragment;
+  return (
+    <Box>
+      <FileOverview overview={overview} isAsking={isAsking} />
+      {isAsking ? (
+        <ImportQuestions
+          overview={overview}
+          answers={one.answers}
+          onAnswer={(said) => void one.lookAt(file, said)}
+        />
+      ) : null}
+      <FileKinds kinds={overview.kinds} />
+      {isAsking && overview.records === 0 ? null : <LeftOutTable rows={overview.leftOut} />}
+    </Box>
+  );
+}
+
+const isReady = ({ overview, answers, report }: ReturnType<typeof useImport>): boolean =>
+  isWhoseClear(overview, answers) &&
+  overview !== undefined &&
+  overview.records > 0 &&
+  report?.isDone !== true;
+
+function Buttons({ one }: { one: ReturnType<typeof useImport> }) {
+  const { take, undo, file, report } = one;
+  const isPaused = report !== undefined && !report.isDone;
+  return (
+    <div class="actions">
+      {isReady(one) || file === undefined ? (
+        <Button type="submit" isBusy={take.isRunning}>
+          {t(isPaused ? 'patient.import.resume' : 'patient.import.start')}
+        </Button>
+      ) : null}
+      {take.isRunning ? (
+        <Button kind="secondary" onClick={take.stop}>
+          {t('patient.import.pause')}
+        </Button>
+      ) : null}
+      {report !== undefined && report.ids.length + report.withdrawn.length > 0 && !take.isRunning ? (
+        <Button kind="secondary" isBusy={undo.isRunning} onClick={() => void one.takeBack(report)}>
+          {t('patient.import.undo')}
+        </Button>
+      ) : null}
+    </div>
+  );
+}
+
+function Running({ step }: { step: ReturnType<typeof useAction<'patient.import'>>['step'] }) {
+  const label =
+    step === undefined
+      ? t('patient.import.running')
+      : t('patient.import.progress', { done: numberText(step.done), total: numberText(step.total) });
+  return <Progress step={step} label={label} />;
+}

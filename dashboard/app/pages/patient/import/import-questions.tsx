@@ -1,0 +1,231 @@
+import { useState } from 'preact/hooks';
+import { Button, CheckboxesField, RadiosField, SelectField, TextField } from '../../../design/index.ts';
+import type { Problem } from '../../../design/index.ts';
+import { COLUMN_MEANINGS, DAYS_SINCE, roleOfWords, takenAmong, unitName, zoneMeant } from '#client/clinical';
+import type { DateOrder, DaysSince, ImportAnswers, ImportOverview } from '#client/clinical';
+import { signName } from '../../../i18n/clinical-names.ts';
+import { listText, manner } from '../../../i18n/locale.ts';
+import { t } from '../../../i18n/translate.ts';
+import { nameIn } from './file-overview.tsx';
+
+interface Open {
+  readonly zone: boolean;
+  readonly order: boolean;
+  /** The first date of a spreadsheet that counts days, by either beginning. */
+  readonly dates: readonly string[];
+  readonly units: readonly { readonly column: string; readonly choices: readonly string[] }[];
+  /** Of a table without a time or a measure. */
+  readonly columns: readonly string[];
+  readonly people: readonly { readonly value: string; readonly label: string }[];
+  /** Beforehand: whose record it is, where that is known. */
+  readonly chosen: readonly string[];
+}
+
+/** Whether only those people are in the file whose records are taken without a word, or the person named them. */
+export const isWhoseClear = (overview: ImportOverview | undefined, { people }: ImportAnswers): boolean =>
+  people !== undefined || overview?.people.every(({ isTaken }) => isTaken) === true;
+
+function openIn(overview: ImportOverview, answers: ImportAnswers): Open {
+  const { leftOut, people, failure } = overview;
+  const has = (code: string): boolean => leftOut.some((left) => left.code === code);
+  const inTable = leftOut.find(({ code }) => code === 'person-missing')?.about?.choices ?? [];
+  const isStrange = failure?.code === 'no-time-column' || failure?.code === 'no-measure-column';
+  return {
+    zone: has('zone-missing'),
+    order: has('date-order-missing'),
+    dates: leftOut.find(({ code }) => code === 'date-number')?.about?.choices ?? [],
+    units: leftOut.flatMap(({ code, about }) =>
+      code === 'unit-missing' && about?.column !== undefined
+        ? [{ column: about.column, choices: about.choices ?? [] }]
+        : [],
+    ),
+    columns: isStrange
+      ? leftOut.flatMap(({ code, about }) => (code === 'column-unknown' ? (about?.column ?? []) : []))
+      : [],
+    chosen: takenAmong(people).map(({ id }) => id),
+    people:
+      inTable.length > 0
+        ? inTable.map((value) => ({ value, label: value }))
+        : isWhoseClear(overview, answers)
+          ? []
+          : people.map((one) => ({
+              value: one.id,
+              label: listText(
+                [
+                  nameIn(people, one),
+                  one.born ?? '',
+                  one.isOther === true ? t('patient.import.not-you') : '',
+                ].filter(Boolean),
+              ),
+            })),
+  };
+}
+
+export function hasQuestions(overview: ImportOverview, answers: ImportAnswers): boolean {
+  const { zone, order, dates, units, columns, people } = openIn(overview, answers);
+  return zone || order || dates.length + units.length + columns.length + people.length > 0;
+}
+
+/** What was chosen so far; empty where nothing was. */
+interface Said {
+  readonly zone: string;
+  readonly order?: DateOrder;
+  readonly daysSince?: DaysSince;
+  readonly units: Readonly<Record<string, string>>;
+  readonly columns: Readonly<Record<string, string>>;
+  readonly people: readonly string[];
+}
+
+function answersWith(before: ImportAnswers, open: Open, said: Said): ImportAnswers {
+  const units = Object.entries(said.units).map(([measure, unit]) => ({ measure, unit }));
+  const held = Object.fromEntries(Object.entries(said.columns).filter(([, meaning]) => meaning !== ''));
+  return {
+    ...before,
+    ...(open.zone ? { zone: said.zone } : {}),
+    ...(said.order === undefined ? {} : { dateOrder: said.order }),
+    ...(said.daysSince === undefined ? {} : { daysSince: said.daysSince }),
+    ...(units.length === 0 ? {} : { units: [...(before.units ?? []), ...units] }),
+    ...(Object.keys(held).length === 0 ? {} : { columns: { ...before.columns, ...held } }),
+    ...(open.people.length === 0 || said.people.length === 0 ? {} : { people: said.people }),
+  };
+}
+
+function problemsOf(open: Open, said: Said): Problem[] {
+  const isNobody = open.people.length > 0 && said.people.length === 0;
+  const isNoZone = open.zone && zoneMeant(said.zone) === undefined;
+  return [
+    ...(isNoZone ? [{ field: 'import-zone', text: t('patient.import.wrong.zone') }] : []),
+    ...(isNobody ? [{ field: 'import-people', text: t('patient.import.wrong.people') }] : []),
+  ];
+}
+
+/** Asks once for the whole file what it leaves open. */
+export function ImportQuestions({
+  overview,
+  answers,
+  onAnswer,
+}: {
+  overview: ImportOverview;
+  answers: ImportAnswers;
+  onAnswer: (answers: ImportAnswers) => void;
+}) {
+  const open = openIn(overview, answers);
+  const [said, setSaid] = useState<Said>({
+    zone: answers.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
+    ...(answers.dateOrder === undefined ? {} : { order: answers.dateOrder }),
+    units: {},
+    columns: {},
+    people: answers.people ?? open.chosen,
+  });
+  const [problems, setProblems] = useState<Problem[]>([]);
+  const answer = (): void => {
+    const found = problemsOf(open, said);
+    setProblems(found);
+    if (found.length === 0) onAnswer(answersWith(answers, open, said));
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return;
+    // It answers the question, and does not store the file.
+    event.preventDefault();
+    answer();
+  };
+  return (
+    <div class="stack" onKeyDown={onKeyDown}>
+      {open.zone ? (
+        <TextField
+          name="import-zone"
+          label={t('patient.import.ask.zone')}
+          hint={t('patient.import.ask.zone.hint')}
+          value={said.zone}
+          onInput={(zone) => setSaid({ ...said, zone })}
+          problems={problems}
+          width="medium"
+        />
+      ) : null}
+      <DateQuestions open={open} said={said} onSay={setSaid} />
+      <ColumnQuestions open={open} said={said} onSay={setSaid} />
+      {open.people.length === 0 ? null : (
+        <CheckboxesField
+          name="import-people"
+          label={t('patient.import.ask.people')}
+          values={said.people}
+          onChange={(people) => setSaid({ ...said, people })}
+          choices={open.people}
+          problems={problems}
+        />
+      )}
+      <div class="actions">
+        <Button kind="secondary" onClick={answer}>
+          {t('patient.import.ask.done')}
+        </Button>
+      </div>
+    </div>
+  );
+}
+
+/** What dates in figures mean. */
+function DateQuestions({ open, said, onSay }: { open: Open; said: Said; onSay: (said: Said) => void }) {
+  return (
+    <>
+      {open.order ? (
+        <RadiosField
+          name="import-order"
+          label={t('patient.import.ask.order')}
+          value={said.order}
+          onChange={(order) => onSay({ ...said, order })}
+          choices={[
+            { value: 'dmy', label: t('patient.import.ask.order.day') },
+            { value: 'mdy', label: t('patient.import.ask.order.month') },
+          ]}
+        />
+      ) : null}
+      {open.dates.length === 0 ? null : (
+        <RadiosField
+          name="import-days"
+          label={t('patient.import.ask.days')}
+          value={open.dates[DAYS_SINCE.findIndex((year) => year === said.daysSince)]}
+          onChange={(date) => {
+            const daysSince = DAYS_SINCE[open.dates.indexOf(date)];
+            onSay({ ...said, ...(daysSince === undefined ? {} : { daysSince }) });
+          }}
+          choices={open.dates.map((date) => ({ value: date, label: date }))}
+        />
+      )}
+    </>
+  );
+}
+
+function meaningName(meaning: string): string {
+  const role = roleOfWords(meaning);
+  if (typeof role === 'object') return signName(role.code);
+  if (role === 'pressure') return `${signName('85354-9')} (120/80)`;
+  return t(role === 'time' ? 'patient.import.ask.column.time' : 'patient.import.ask.column.none');
+}
+
+/** The unit of a column, and what a column holds. */
+function ColumnQuestions({ open, said, onSay }: { open: Open; said: Said; onSay: (said: Said) => void }) {
+  return (
+    <>
+      {open.units.map(({ column, choices }, i) => (
+        <RadiosField
+          key={column}
+          name={`import-unit-${i}`}
+          label={t('patient.import.ask.unit', { column })}
+          value={said.units[column]}
+          onChange={(unit) => onSay({ ...said, units: { ...said.units, [column]: unit } })}
+          choices={choices.map((value) => ({ value, label: manner().unit(unitName(value)) }))}
+        />
+      ))}
+      {open.columns.map((column, i) => (
+        <SelectField
+          key={column}
+          name={`import-column-${i}`}
+          label={t('patient.import.ask.column', { column })}
+          value={said.columns[column] ?? ''}
+          onChange={(meaning) => onSay({ ...said, columns: { ...said.columns, [column]: meaning } })}
+          options={['', ...COLUMN_MEANINGS].map((value) => ({ value, label: meaningName(value) }))}
+        />
+      ))}
+    </>
+  );
+}

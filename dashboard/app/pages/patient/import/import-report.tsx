@@ -1,0 +1,47 @@
+import { CommitLine, Link, Notice, Summary } from '../../../design/index.ts';
+import type { ImportReport } from '../../../worker/patient/import.ts';
+import { numberText } from '../../../i18n/format.ts';
+import { t } from '../../../i18n/translate.ts';
+import { LeftOutTable } from './skipped-rows.tsx';
+
+/** What an import stored, and what it did not. */
+export function Report({ report }: { report: ImportReport }) {
+  return (
+    <div class="stack">
+      <Notice
+        tone={report.failure !== undefined ? 'halt' : report.isDone ? 'good' : 'busy'}
+        title={titleOf(report)}
+      >
+        {report.failure === undefined ? null : (
+          <p>{t('patient.import.broke', { line: report.failure.line ?? 1 })}</p>
+        )}
+        {report.taken === 0 ? null : (
+          <>
+            <CommitLine height={report.height} stored={report.holders} total={report.institutions} />
+            <Link to="/patient/records">{t('patient.import.see')}</Link>
+          </>
+        )}
+      </Notice>
+      <Summary
+        rows={[
+          { label: t('patient.import.taken'), value: numberText(report.taken) },
+          ...(report.known === 0
+            ? []
+            : [{ label: t('patient.import.known'), value: numberText(report.known) }]),
+          ...(report.withdrawn.length === 0
+            ? []
+            : [{ label: t('patient.import.withdrawn'), value: numberText(report.withdrawn.length) }]),
+          { label: t('patient.import.duplicates'), value: numberText(report.duplicates) },
+          { label: t('patient.import.rejected'), value: numberText(report.rejected) },
+        ]}
+      />
+      <LeftOutTable rows={report.rejects} />
+    </div>
+  );
+}
+
+function titleOf({ isDone, rejected, rejects, failure }: ImportReport): string {
+  if (!isDone) return t('patient.import.paused');
+  if (rejected > 0 || failure !== undefined) return t('patient.import.done.partly');
+  return t(rejects.length === 0 ? 'patient.import.done' : 'patient.import.done.columns');
+}

@@ -1,0 +1,50 @@
+import { Agreed, Button, Data, Panel, Time } from '../../../design/index.ts';
+import { useCall } from '../../../state/use-call.ts';
+import { useQuestion } from '../../../state/use-confirmation.ts';
+import type { LastImport } from '../../../worker/patient/import.ts';
+import { t } from '../../../i18n/translate.ts';
+import { Question } from '../../common/confirm-dialog.tsx';
+
+/** The way back from an import, after its page was left: a wrong file is mostly noticed in the record. */
+export function EarlierImport() {
+  const state = useCall('patient.last-import', undefined);
+  const { asked, ask, height, onClose, onDone } = useQuestion<LastImport>(state.reload);
+  const last = state.kind === 'ready' ? state.value : null;
+  return (
+    <>
+      <Agreed height={height} what={t('patient.import.undone')} />
+      {last === null ? null : (
+        <Panel title={t('patient.import.last')}>
+          <Facts last={last} />
+          <div class="actions">
+            <Button kind="secondary" onClick={() => ask(last)}>
+              {t('patient.import.undo')}
+            </Button>
+          </div>
+        </Panel>
+      )}
+      {asked === undefined ? null : (
+        <Question
+          title={t('patient.import.last.ask')}
+          call="patient.undo-import"
+          input={asked}
+          action={t('patient.import.last.erase')}
+          onClose={onClose}
+          onDone={onDone}
+        >
+          <Facts last={asked} />
+        </Question>
+      )}
+    </>
+  );
+}
+
+function Facts({ last: { name, atMs, ids } }: { last: LastImport }) {
+  return (
+    <p class="line-facts">
+      <Data>{name}</Data>
+      <Time atMs={atMs} />
+      <span>{t('patient.import.last.count', { count: ids.length })}</span>
+    </p>
+  );
+}

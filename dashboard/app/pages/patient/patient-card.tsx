@@ -1,0 +1,30 @@
+import '../account/recovery-sheet.css';
+import { Button, Data, Page as Frame, QrCode } from '../../design/index.ts';
+import { session } from '../../state/session.ts';
+import { t } from '../../i18n/translate.ts';
+
+/** To be printed and carried: by it a doctor finds a patient who can not say her name. It opens nothing. */
+export function Page() {
+  const now = session.value;
+  if (now.kind !== 'signed-in') return null;
+  const { id, name } = now.person;
+  return (
+    <Frame title={t('account.card')} lead={t('account.card.text')}>
+      <section class="recovery-sheet recovery-columns" aria-label={t('account.card')}>
+        <div>
+          <h2>
+            <Data>{name}</Data>
+          </h2>
+          <p>{t('account.card.finder')}</p>
+          <p class="soft small">
+            <Data isCode>{id}</Data>
+          </p>
+        </div>
+        <QrCode text={`${location.origin}/doctor/requests/new?patient=${id}`} />
+      </section>
+      <div class="actions">
+        <Button onClick={() => window.print()}>{t('design.print')}</Button>
+      </div>
+    </Frame>
+  );
+}

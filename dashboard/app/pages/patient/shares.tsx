@@ -1,0 +1,141 @@
+import '../record/record.css';
+import { Button, Empty, Link, Agreed, Page as Frame, Panel, Summary, Tag } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { waiting } from '../../state/tasks.ts';
+import type { GrantLine } from '../../worker/patient/sharing.ts';
+import { dateText } from '../../i18n/format.ts';
+import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
+import { t } from '../../i18n/translate.ts';
+import { Ready } from '../common/call-result.tsx';
+import { periodText } from '../sharing/share-period.ts';
+import { useQuestion } from '../../state/use-confirmation.ts';
+import { studyRow } from '../sharing/study-row.tsx';
+import { runningAndPast, TakeBack } from '../sharing/revoke-dialog.tsx';
+import { personText } from '../common/name-text.ts';
+import { Answers, useUnread } from '../messaging/consult.tsx';
+import type { Unread } from '../messaging/consult.tsx';
+import { EmergencyNotice } from './home.tsx';
+
+export function Page() {
+  const state = useCall('patient.grants', undefined);
+  const unread = useUnread();
+  const { asked, ask, height, changed, ...answer } = useQuestion<GrantLine>(state.reload);
+  const actions = (
+    <Link to="/patient/sharing/new" kind="primary">
+      {t('patient.sharing.new')}
+    </Link>
+  );
+  return (
+    <Frame title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
+      <Agreed height={height} what={t('sharing.revoked')} />
+      <EmergencyNotice count={waiting.value['/patient/emergency'] ?? 0} />
+      <Ready state={state}>
+        {(grants) => {
+          const [running, past] = runningAndPast(grants, changed);
+          return (
+            <>
+              <Group
+                title={t('patient.sharing.running')}
+                grants={running}
+                unread={unread}
+                onRevoke={ask}
+                isFirst
+              />
+              <Group title={t('patient.sharing.former')} grants={past} unread={unread} />
+            </>
+          );
+        }}
+      </Ready>
+      {asked === undefined ? null : (
+        <TakeBack
+          name={personText(asked.delegateName, asked.delegate)}
+          call="patient.revoke"
+          input={{ grant: asked.id }}
+          {...answer}
+        />
+      )}
+    </Frame>
+  );
+}
+
+function Group(props: {
+  title: string;
+  grants: readonly GrantLine[];
+  unread: Unread;
+  onRevoke?: (grant: GrantLine) => void;
+  isFirst?: boolean;
+}) {
+  if (props.grants.length === 0) {
+    return props.isFirst === true ? (
+      <Empty title={t('patient.sharing.empty')}>
+        <p>{t('patient.sharing.empty.text')}</p>
+      </Empty>
+    ) : null;
+  }
+  return (
+    <section class="stack" aria-label={props.title}>
+      <h2>{props.title}</h2>
+      {props.grants.map((grant) => (
+        <GrantPanel key={grant.id} grant={grant} unread={props.unread[grant.id]} onRevoke={props.onRevoke} />
+      ))}
+    </section>
+  );
+}
+
+function GrantPanel({
+  grant,
+  unread,
+  onRevoke,
+}: {
+  grant: GrantLine;
+  unread: number | undefined;
+  onRevoke: ((grant: GrantLine) => void) | undefined;
+}) {
+  const name = personText(grant.delegateName, grant.delegate);
+  const role = ROLES.find((each) => each === grant.delegateRole);
+  const what = grant.categories.length === 0 ? t('sharing.what.unknown') : categoryNames(grant.categories);
+  const tag = role === undefined ? null : <Tag>{t(`shell.role.${role}`)}</Tag>;
+  return (
+    <Panel title={name} actions={tag}>
+      <p class="line-facts">
+        <span>{t('patient.sharing.since', { date: dateText(grant.createdMs) })}</span>
+        {grant.state === 'revoked' ? null : (
+          <span>{t('patient.sharing.until', { date: dateText(grant.expiresAtMs) })}</span>
+        )}
+        {grant.isOwn ? null : (
+          <span>{t('patient.sharing.by', { name: personText(grant.issuerName, grant.issuer) })}</span>
+        )}
+        {grant.state === 'over' ? <Tag>{t('sharing.state.over')}</Tag> : null}
+        {grant.state === 'revoked' ? <Tag tone="halt">{t('sharing.state.revoked')}</Tag> : null}
+      </p>
+      <Summary
+        rows={[
+          { label: t('patient.sharing.what'), value: what },
+          ...(grant.months.length === 0
+            ? []
+            : [{ label: t('sharing.new.months'), value: periodText(grant) }]),
+          ...(grant.state === 'running'
+            ? [
+                {
+                  label: t('sharing.new.later.label'),
+                  value: t(grant.includesNew ? 'sharing.later.yes' : 'sharing.later.no'),
+                },
+              ]
+            : []),
+          ...(grant.purpose === ''
+            ? []
+            : [{ label: t('patient.sharing.why'), value: purposeName(grant.purpose) }]),
+          ...studyRow(grant.study),
+        ]}
+      />
+      {onRevoke === undefined ? null : (
+        <Button kind="danger" onClick={() => onRevoke(grant)} label={`${t('sharing.revoke')}: ${name}`}>
+          {t('sharing.revoke')}
+        </Button>
+      )}
+      <Answers grant={grant.id} name={name} isRunning={grant.state === 'running'} unread={unread} />
+    </Panel>
+  );
+}
+
+const ROLES = ['doctor', 'researcher'] as const;

@@ -1,0 +1,152 @@
+import '../common/link-cards.css';
+import { useEffect, useState } from 'preact/hooks';
+import {
+  Button,
+  Data,
+  DownloadButton,
+  ErrorSummary,
+  Failure,
+  Form,
+  Heading,
+  Loading,
+  Notice,
+  Outcome,
+  Page as Frame,
+  Summary,
+  TextField,
+} from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { RecoverySheet } from '../account/recovery-sheet.tsx';
+import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+
+type NewKeys = OutputOf<'account.request-recovery'>;
+
+/** New keys for who lost everything. The institution sees the person, two administrators act, seven days pass. */
+export function Page() {
+  const [made, setMade] = useState<NewKeys>();
+  const linked = useLinkedNumber();
+  return (
+    <Frame title={t('public.recover.clinic')} lead={t('public.recover.clinic.lead')}>
+      <ol class="numbered">
+        {(['link', 'one', 'two', 'three', 'four', 'five'] as const).map((step) => (
+          <li key={step}>{t(`public.recover.clinic.${step}`)}</li>
+        ))}
+      </ol>
+      {made === undefined ? (
+        <NumberForm linked={linked} onMade={setMade} />
+      ) : (
+        <Outcome>
+          <Made made={made} />
+        </Outcome>
+      )}
+    </Frame>
+  );
+}
+
+/** Of the link from the office, which may be opened while this page is. */
+function useLinkedNumber(): string {
+  const [hash, setHash] = useState(location.hash);
+  useEffect(() => {
+    const follow = (): void => setHash((before) => (numberIn(location.hash) === '' ? before : location.hash));
+    window.addEventListener('hashchange', follow);
+    return () => window.removeEventListener('hashchange', follow);
+  }, []);
+  return numberIn(hash);
+}
+
+function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKeys) => void }) {
+  const [person, setPerson] = useState('');
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const request = useAction('account.request-recovery');
+  const submit = async (): Promise<void> => {
+    const number = linked || numberIn(person);
+    const isWrong = number === '';
+    setProblems(isWrong ? [{ field: 'number', text: t('public.recover.number.wrong') }] : []);
+    if (!isWrong) onMade(await request.run({ person: number }));
+  };
+  return (
+    <Form onSubmit={submit} problems={linked === '' ? problems : []}>
+      {linked === '' ? (
+        <TextField
+          name="number"
+          label={t('public.recover.number')}
+          hint={t('public.recover.clinic.number')}
+          value={person}
+          onInput={setPerson}
+          problems={problems}
+          lengthMax={SCANNED_LENGTH_MAX}
+        />
+      ) : (
+        <p>{t('public.recover.clinic.linked')}</p>
+      )}
+      {request.isRunning ? <Loading /> : null}
+      <Failure error={request.error} />
+      <div class="actions">
+        <Button type="submit" isBusy={request.isRunning}>
+          {t('public.recover.clinic.action')}
+        </Button>
+      </div>
+    </Form>
+  );
+}
+
+function Made({ made }: { made: NewKeys }) {
+  const [isSaved, setSaved] = useState(false);
+  const [isDone, setDone] = useState(false);
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const file = async () => {
+    setSaved(true);
+    setProblems([]);
+    return {
+      name: 'recovery-request.json',
+      mediaType: 'application/json',
+      bytes: new TextEncoder().encode(`${JSON.stringify(made.request, null, 2)}\n`),
+    };
+  };
+  // Without the file all of this was for nothing, and it is made only once.
+  const leave = (): void =>
+    isSaved
+      ? setDone(true)
+      : setProblems([{ field: 'recovery-file', text: t('public.recover.clinic.unsaved') }]);
+  if (isDone) {
+    return (
+      <Outcome>
+        <Notice tone="good" title={t('public.recover.clinic.next')}>
+          <p>{t('public.recover.clinic.two')}</p>
+          <p>
+            {t('public.recover.clinic.fingerprint')}: <Data isCode>{made.fingerprint}</Data>
+          </p>
+        </Notice>
+      </Outcome>
+    );
+  }
+  return (
+    <>
+      <ErrorSummary problems={problems} />
+      <Heading>{t('public.recover.clinic.file')}</Heading>
+      <p>{t('public.recover.clinic.file.text')}</p>
+      <Summary
+        rows={[
+          {
+            label: t('public.recover.clinic.fingerprint'),
+            value: <Data isCode>{made.fingerprint}</Data>,
+          },
+        ]}
+      />
+      <div class="actions" id="recovery-file" tabIndex={-1}>
+        <DownloadButton kind="primary" file={file}>
+          {t('public.recover.clinic.save')}
+        </DownloadButton>
+      </div>
+      <RecoverySheet
+        code={made.recoveryCode}
+        person={made.request.person}
+        onDone={leave}
+        doneLabel={t('public.recover.clinic.done')}
+      />
+    </>
+  );
+}

@@ -1,0 +1,109 @@
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  Failure,
+  Form,
+  Loading,
+  Notice,
+  Outcome,
+  Page as Frame,
+  problemIf,
+  TextField,
+} from '../../design/index.ts';
+import type { Problem } from '../../design/index.ts';
+import { navigate } from '../../router/location.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { CodeEntry } from '../../worker/account/key-replacement.ts';
+import { t } from '../../i18n/translate.ts';
+import { FirstPassphrase } from '../account/passphrase.tsx';
+import { beginReplacement } from '../account/pending-replacement.ts';
+import { arrive } from './after-sign-in.ts';
+import { numberIn, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+
+type Entry = Exclude<CodeEntry, { kind: 'replace' }>;
+
+/** Back in with the recovery code alone; then a new passphrase, or new keys for a patient. */
+export function Page() {
+  const [entry, setEntry] = useState<Entry>();
+  if (entry?.kind === 'in') {
+    return (
+      <Outcome>
+        <Frame title={t('public.recover.inside')} lead={t('public.recover.inside.lead')}>
+          {entry.obstacle === 'too-many-changes' ? (
+            <Notice tone="halt">
+              <p>{t('keys.obstacle.too-many-changes')}</p>
+            </Notice>
+          ) : null}
+          <FirstPassphrase onDone={() => arrive(entry)} />
+        </Frame>
+      </Outcome>
+    );
+  }
+  return (
+    <Frame title={t('public.recover.code')} lead={t('public.recover.code.lead')}>
+      <CodeForm entry={entry} onEntry={setEntry} />
+    </Frame>
+  );
+}
+
+function CodeForm({ entry, onEntry }: { entry: Entry | undefined; onEntry: (entry?: Entry) => void }) {
+  const [code, setCode] = useState('');
+  const [person, setPerson] = useState('');
+  const [problems, setProblems] = useState<readonly Problem[]>([]);
+  const unlock = useAction('account.enter-by-code');
+  const submit = async (): Promise<void> => {
+    const number = numberIn(person);
+    const found = [
+      ...problemIf(code.trim() === '', 'recovery-code', t('public.recover.code.missing')),
+      ...problemIf(person.trim() !== '' && number === '', 'number', t('public.recover.number.wrong')),
+    ];
+    setProblems(found);
+    if (found.length > 0) return;
+    const opened = await unlock.run({ code, person: number });
+    if (opened?.kind === 'replace') beginReplacement({ ...opened.replacement, isByCode: true });
+    // No passphrase for an applicant: it would let her go on with the keys of this code after the approval.
+    else if (opened?.obstacle === 'not-active') arrive(opened);
+    else onEntry(opened);
+  };
+  return (
+    <Form onSubmit={submit} problems={problems}>
+      <TextField
+        name="recovery-code"
+        label={t('public.recover.code.label')}
+        hint={t('public.recover.code.hint')}
+        value={code}
+        onInput={setCode}
+        problems={problems}
+        lengthMax={120}
+      />
+      {/* Only where the institution does not know to whom a recovery gave these keys. */}
+      {entry?.kind !== 'unknown' && person === '' ? null : (
+        <TextField
+          name="number"
+          label={t('public.recover.number')}
+          hint={t('public.recover.number.hint')}
+          value={person}
+          onInput={setPerson}
+          isOptional
+          problems={problems}
+          lengthMax={SCANNED_LENGTH_MAX}
+        />
+      )}
+      {unlock.isRunning ? <Loading what={t('public.sign-in.unlocking')} /> : null}
+      <Failure error={unlock.error} />
+      {entry === undefined || entry.kind === 'in' ? null : (
+        <Notice tone="halt" title={t('public.recover.unknown')}>
+          <p>{t(entry.kind === 'closed' ? 'public.recover.closed.text' : 'public.recover.unknown.text')}</p>
+        </Notice>
+      )}
+      <div class="actions">
+        <Button type="submit" isBusy={unlock.isRunning}>
+          {t('public.recover.action')}
+        </Button>
+        <Button kind="quiet" onClick={() => navigate('/recover')}>
+          {t('design.cancel')}
+        </Button>
+      </div>
+    </Form>
+  );
+}

@@ -1,0 +1,59 @@
+import type { ComponentChildren } from 'preact';
+import { Empty, Failure, Link, Notice } from '../../design/index.ts';
+import type { CallState } from '../../state/use-call.ts';
+import type { CallError } from '../../worker/rpc/call-error.ts';
+import { t } from '../../i18n/translate.ts';
+import type { Place } from './chart-location.ts';
+import { Ready } from '../common/call-result.tsx';
+
+/** As `Ready`; who may not read this record is told which ways there are, the one for an emergency among them. */
+export function RecordReady<T>(props: {
+  state: CallState<T>;
+  place: Place;
+  children: (value: T) => ComponentChildren;
+}) {
+  const { state, place, children } = props;
+  if (state.kind === 'failed' && state.error.code === 'no-access') {
+    if (place.reader === 'doctor') return <NotInCharge error={state.error} patient={place.whose.patient} />;
+    if (place.reader === 'guardian') return <NotTheGuardian />;
+    if (place.reader === 'colleague') return <ShareOver />;
+  }
+  return <Ready state={state}>{children}</Ready>;
+}
+
+export function ShareOver() {
+  return (
+    <Empty title={t('doctor.granted.over')}>
+      <p>{t('doctor.granted.over.text')}</p>
+    </Empty>
+  );
+}
+
+function NotTheGuardian() {
+  return (
+    <Notice tone="halt" title={t('ties.guardian.ward.not')}>
+      <p>{t('ties.guardian.ward.not.text')}</p>
+      <Link to="/patient/guardians">{t('ties.guardian.ward.all')}</Link>
+    </Notice>
+  );
+}
+
+/** A record that is refused, and the doors beside it. */
+function NotInCharge({ error, patient }: { error: CallError; patient: string }) {
+  return (
+    <>
+      <Failure error={error} />
+      <Notice title={t('doctor.no-access.ways')}>
+        <p>{t('doctor.no-access.text')}</p>
+        <div class="actions">
+          <Link to={`/doctor/requests/new?patient=${patient}`} kind="secondary">
+            {t('doctor.no-access.ask')}
+          </Link>
+          <Link to={`/doctor/emergency?patient=${patient}`} kind="secondary">
+            {t('doctor.no-access.emergency')}
+          </Link>
+        </div>
+      </Notice>
+    </>
+  );
+}

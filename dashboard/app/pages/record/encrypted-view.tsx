@@ -1,0 +1,75 @@
+import './document.css';
+import { Data, Link, Page as Frame, Panel, ProofLine, Summary } from '../../design/index.ts';
+import type { PageProps } from '../../router/route.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { NodeView } from '../../worker/record/record-view.ts';
+import { numberText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { placeOf } from './chart-location.ts';
+import { RecordReady } from './access-guard.tsx';
+
+/** The encrypted medical record: what lies at the institutions, beside what people read. */
+export function Page({ parameters }: PageProps) {
+  const place = placeOf(parameters);
+  const id = parameters['id'] ?? '';
+  const state = useCall('record.node-view', { ...place.whose, record: id });
+  return (
+    <Frame title={t('record.node.title')} lead={t('record.node.lead')} isWide>
+      <RecordReady state={state} place={place}>
+        {(view) => <Sealed view={view} />}
+      </RecordReady>
+      <p>
+        <Link to={`${place.base}/records/${id}`}>{t('design.back')}</Link>
+      </p>
+    </Frame>
+  );
+}
+
+function Sealed({ view }: { view: NodeView }) {
+  const code = (text: string) => <Data isCode>{text}</Data>;
+  return (
+    <>
+      <Panel title={t('record.node.stored')}>
+        <Summary
+          rows={[
+            { label: t('record.node.header'), value: code(view.header) },
+            { label: t('record.node.body'), value: code(view.body) },
+            {
+              label: t('record.size'),
+              value: t('record.node.size', { header: view.headerBytes, body: numberText(view.bodyBytes) }),
+            },
+            { label: t('record.node.slots'), value: t('record.node.slots.text', { count: view.slots }) },
+          ]}
+        />
+        <h3>{t('record.node.cipher')}</h3>
+        <pre class="source" dir="ltr" tabIndex={0} translate={false}>
+          {rowsOfHex(view.cipherHex)}
+        </pre>
+      </Panel>
+      <Panel title={t('record.node.ledger')}>
+        <Summary
+          rows={[
+            { label: t('record.node.account'), value: code(view.patient) },
+            { label: t('record.node.writer'), value: code(view.writer) },
+            { label: t('record.node.sequence'), value: <Data>{view.sequence}</Data> },
+            { label: t('record.node.block'), value: <Data>{view.anchoredHeight}</Data> },
+            { label: t('record.node.hash'), value: code(view.blockHash) },
+            { label: t('record.node.root'), value: code(view.stateRoot) },
+            { label: t('record.node.signers'), value: <Data>{listText(view.signers)}</Data> },
+          ]}
+        />
+        <ProofLine {...view.proof} />
+      </Panel>
+      <Panel title={t('record.node.hidden')}>
+        <p>{t('record.node.hidden.text')}</p>
+      </Panel>
+    </>
+  );
+}
+
+/** 32 bytes a row, in groups of four. */
+function rowsOfHex(hex: string): string {
+  const groups = hex.match(/.{1,8}/g) ?? [];
+  return groups.map((group, i) => `${group}${i % 8 === 7 ? '\n' : ' '}`).join('');
+}

@@ -1,0 +1,85 @@
+import './key-information.css';
+import { useState } from 'preact/hooks';
+import { Button, Link, Panel } from '../../design/index.ts';
+import type { Gap, HoldingView } from '../../worker/record/key-information.ts';
+import { said } from '../../i18n/format-phrase.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+
+const SHOWN_FIRST = 8;
+/** What can be written by hand. */
+const FORMS: Readonly<Record<string, string>> = {
+  allergies: 'allergy',
+  conditions: 'condition',
+  drugs: 'drug',
+};
+/** What may harm at the next contact. */
+const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts'];
+
+interface Held {
+  sections: readonly HoldingView[];
+  /** Why there may be more. */
+  gap?: Gap | null;
+  /** Where the pages of the record are. */
+  base?: string;
+  isReadOnly?: boolean;
+}
+
+/** The key information, whatever its date, under the name of its section. */
+export function Holds({ sections, gap = null, ...place }: Held) {
+  // Where nothing stands, each section says so itself; of a share, which leaves out most, one line does.
+  const isPart = sections.some((section) => section.gap === null);
+  const unshared = sections.filter((section) => section.gap === 'unshared');
+  const names = listText(unshared.map(({ section }) => said({ word: `section.${section}` })));
+  return (
+    <div class="holds">
+      {gap === null || !isPart ? null : <p class="holds-gap">{t(`clinical.gap.rest.${gap}`)}</p>}
+      {sections.map((section) =>
+        unshared.includes(section) ? null : <Section key={section.section} holding={section} {...place} />,
+      )}
+      {names === '' ? null : <p class="holds-gap">{t('record.unshared', { names })}</p>}
+    </div>
+  );
+}
+
+function Section({
+  holding,
+  base,
+  isReadOnly,
+}: Pick<Held, 'base' | 'isReadOnly'> & { holding: HoldingView }) {
+  const { section, lines, gap } = holding;
+  const [shown, setShown] = useState(SHOWN_FIRST);
+  const left = lines.length - shown;
+  const title = said({ word: `section.${section}` });
+  const form = FORMS[section];
+  const add =
+    base === undefined || form === undefined || isReadOnly === true ? null : (
+      <Link to={`${base}/entries/${form}`} label={`${t('clinical.add')}: ${title}`}>
+        {t('clinical.add')}
+      </Link>
+    );
+  return (
+    <Panel title={title} actions={add}>
+      {gap === null ? (
+        <ul class={GRAVE.includes(section) ? 'held is-grave' : 'held'}>
+          {lines.slice(0, shown).map(({ text, record, isItem }, i) => (
+            <li key={i} class={isItem ? undefined : 'is-word'}>
+              {record === '' || base === undefined ? (
+                said(text)
+              ) : (
+                <a href={`${base}/records/${record}`}>{said(text)}</a>
+              )}
+            </li>
+          ))}
+        </ul>
+      ) : (
+        <p>{t(`clinical.gap.${gap}`)}</p>
+      )}
+      {left <= 0 ? null : (
+        <Button kind="quiet" onClick={() => setShown(lines.length)}>
+          {t('design.table.more', { count: left })}
+        </Button>
+      )}
+    </Panel>
+  );
+}

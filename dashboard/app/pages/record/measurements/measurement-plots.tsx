@@ -1,0 +1,132 @@
+import type { ComponentChildren } from 'preact';
+import {
+  Empty,
+  Page as Frame,
+  Panel,
+  PatientBanner,
+  Plot,
+  GapNotice,
+  ProofLine,
+  SelectField,
+} from '../../../design/index.ts';
+import type { SeriesPage, SeriesView } from '../../../worker/record/measurements/series.ts';
+import { hasUsual, signName } from '../../../i18n/clinical-names.ts';
+import { numberText } from '../../../i18n/format.ts';
+import { said } from '../../../i18n/format-phrase.ts';
+import { manner } from '../../../i18n/locale.ts';
+import { t } from '../../../i18n/translate.ts';
+
+/** Months back; 0 for a whole life. */
+const SPANS = ['1', '3', '12', '36', '0'] as const;
+export type Span = (typeof SPANS)[number];
+export const FIRST_SPAN: Span = '3';
+
+const PRESSURES = ['8480-6', '8462-4'];
+
+/** The page of one sign, or of all, whoever reads it. */
+export function MeasuredPage(props: {
+  code: string;
+  span: Span;
+  onSpan: (span: Span) => void;
+  children: ComponentChildren;
+}) {
+  const { code, span } = props;
+  const title = signName(PRESSURES.includes(code) ? '85354-9' : code);
+  return (
+    <Frame title={code === 'all' ? t('record.series.all') : title} isWide>
+      <div class="narrow">
+        <SelectField
+          name="span"
+          label={t('record.series.span')}
+          value={span}
+          onChange={props.onSpan}
+          options={SPANS.map((value) => ({
+            value,
+            label:
+              value === '0' ? t('record.series.whole') : t('record.series.months', { count: Number(value) }),
+          }))}
+        />
+      </div>
+      {props.children}
+    </Frame>
+  );
+}
+
+/** Everything that was found, under whose it is; `children` stand where there is nothing. */
+export function Measured({ page, children }: { page: SeriesPage; children?: ComponentChildren }) {
+  const { banner, found, proof, isComplete } = page;
+  // A share may leave out the months that were asked for.
+  const none = banner.gap === 'unshared' ? 'record.list.unshared' : 'record.series.empty';
+  return (
+    <>
+      <PatientBanner banner={banner} />
+      <GapNotice proof={proof} />
+      {found.length === 0 ? (
+        <Empty title={t(isComplete ? none : 'record.list.unknown')}>{children}</Empty>
+      ) : null}
+      <Plots found={found} />
+      <ProofLine {...proof} />
+    </>
+  );
+}
+
+/** Several are lower, so that they can be compared. */
+export function Plots({ found }: { found: readonly SeriesView[] }) {
+  if (found.length === 0) return null;
+  return (
+    <>
+      {found.map((one) => (
+        <OnePlot
+          key={one.code}
+          one={one}
+          height={found.length === 1 ? 260 : one.lines.length > 1 ? 210 : 150}
+        />
+      ))}
+      <p class="soft small">
+        {found.some(({ name }) => name === null) ? t('record.plot.gap') : null}{' '}
+        {found.some(({ name, lines }) => name === null && lines.some(({ code }) => hasUsual(code)))
+          ? t('record.series.usual')
+          : null}{' '}
+        {found.some(({ name, lines }) => name !== null && lines.some(({ usual }) => usual !== null))
+          ? t('record.series.laboratory')
+          : null}
+      </p>
+    </>
+  );
+}
+
+function OnePlot({ one, height }: { one: SeriesView; height: number }) {
+  const { code, name, unit, spanMs, timesMs, lines, sensed, entered, doubted } = one;
+  const title = name === null ? signName(code) : said(name);
+  return (
+    <Panel title={title}>
+      <Plot
+        series={{
+          spanMs,
+          timesMs,
+          unit: manner().unit(unit),
+          label: title,
+          // Laboratories measure now and then: the line goes on between their results.
+          ...(name === null ? {} : { gapMs: Infinity, isByDay: true }),
+          lines: lines.map((line) => ({
+            label: name === null ? signName(line.code) : title,
+            values: line.values,
+            bounds: line.bounds,
+            ...(line.isEntered === null ? {} : { isEntered: line.isEntered }),
+            ...(line.usual === null || !hasUsual(line.code)
+              ? {}
+              : { reference: { low: line.usual[0], high: line.usual[1] } }),
+          })),
+        }}
+        syncKey="series"
+        height={height}
+      />
+      <p class="soft small">
+        {name === null
+          ? t('record.series.counts', { sensed: numberText(sensed), entered: numberText(entered) })
+          : null}{' '}
+        {doubted === 0 ? null : t('record.series.doubted', { count: doubted })}
+      </p>
+    </Panel>
+  );
+}

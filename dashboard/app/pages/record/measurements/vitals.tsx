@@ -1,0 +1,70 @@
+import '../record.css';
+import './vitals.css';
+import { Data, Empty, Link } from '../../../design/index.ts';
+import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
+import { hasUsual, signName } from '../../../i18n/clinical-names.ts';
+import { agoText, minuteText } from '../../../i18n/format.ts';
+import { said } from '../../../i18n/format-phrase.ts';
+import { listText } from '../../../i18n/locale.ts';
+import { t } from '../../../i18n/translate.ts';
+import { SparkLine } from './sparkline.tsx';
+
+/** A device's clock may be so far ahead without being wrong. */
+const CLOCK_SKEW_MS = 120_000;
+
+/** Each in the same place for every reader and patient: pressure, pulse, breathing, oxygen, temperature, weight; then the others. */
+const ORDER = ['85354-9', '8867-4', '9279-1', '2708-6', '8310-5', '29463-7'];
+const placeOf = ({ code }: VitalView): number => (ORDER.includes(code) ? ORDER.indexOf(code) : ORDER.length);
+
+/** `base`: where the series are. */
+export function Vitals(props: { vitals: readonly VitalView[]; base: string; isComplete: boolean }) {
+  const { vitals, base, isComplete } = props;
+  return (
+    <section aria-labelledby="vitals-title" class="stack">
+      <h2 id="vitals-title">{t('record.latest')}</h2>
+      {vitals.length === 0 ? (
+        <Empty title={t(isComplete ? 'record.latest.empty' : 'record.list.unknown')}>
+          <p>{t('record.latest.empty.text')}</p>
+          {base === '/patient' ? <Link to="/patient/add">{t('patient.home.add')}</Link> : null}
+        </Empty>
+      ) : (
+        <div class="vitals">
+          {vitals
+            .toSorted((a, b) => placeOf(a) - placeOf(b))
+            .map((vital) => (
+              <Vital key={vital.code} vital={vital} base={base} />
+            ))}
+        </div>
+      )}
+      {vitals.length < 2 ? null : (
+        <p class="no-print">
+          <a href={`${base}/series/all`}>{t('record.latest.all')}</a>
+        </p>
+      )}
+    </section>
+  );
+}
+
+function Vital({ vital, base }: { vital: VitalView; base: string }) {
+  const { code, value, timeMs, flags, doubted, recent, usual, origin } = vital;
+  return (
+    <a class="vital" href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
+      <span>{signName(code)}</span>
+      <span class="vital-value">
+        <Data>{said(value)}</Data>
+      </span>
+      {flags.length === 0 ? null : (
+        <span class="is-outside small">{listText(flags.map((flag) => said({ word: flag })))}</span>
+      )}
+      <SparkLine timesMs={recent.timesMs} values={recent.values} usual={hasUsual(code) ? usual : undefined} />
+      <span class="soft small">
+        {timeMs > Date.now() + CLOCK_SKEW_MS ? minuteText(timeMs) : agoText(Date.now() - timeMs)}
+        {t('design.comma')}
+        {t(`record.origin.${origin}`)}
+      </span>
+      {doubted === 0 ? null : (
+        <span class="soft small">{said({ word: 'later-doubted', facts: { count: doubted } })}</span>
+      )}
+    </a>
+  );
+}

@@ -1,0 +1,81 @@
+import { useState } from 'preact/hooks';
+import { Agreed, Button, Link } from '../../design/index.ts';
+import type { InputOf } from '../../worker/calls.ts';
+import type { ReadView } from '../../worker/record/resource-view.ts';
+import { t } from '../../i18n/translate.ts';
+import type { Place } from './chart-location.ts';
+import { Question } from '../common/confirm-dialog.tsx';
+
+/** Types that a form can correct. */
+const FORMS: Readonly<Record<string, string>> = {
+  AllergyIntolerance: 'allergy',
+  Condition: 'condition',
+  MedicationStatement: 'drug',
+  Appointment: 'appointment',
+};
+/** Whose standard has a word for "entered in error". */
+const STRUCK = new Set(
+  `AllergyIntolerance Appointment CarePlan Condition Device DeviceUseStatement DiagnosticReport DocumentReference Encounter
+  FamilyMemberHistory Flag Immunization MedicationRequest MedicationStatement Observation Procedure ServiceRequest`.split(
+    /\s+/,
+  ),
+);
+
+/** What whoever may write here can do about one record: correct it, call it off, or strike it out. */
+export function RecordActs(props: { place: Place; record: string; read: ReadView }) {
+  const { record, read } = props;
+  const { reader, whose, base } = props.place;
+  const [height, setHeight] = useState<number>();
+  const { type, isOff } = read;
+  const form = Object.hasOwn(FORMS, type) ? FORMS[type] : undefined;
+  if (reader === 'colleague' || !STRUCK.has(type)) return null;
+  if (height !== undefined) return <Agreed height={height} />;
+  const place = { ...whose, record };
+  return (
+    <div class="actions no-print">
+      {form === undefined ? null : (
+        <Link kind="secondary" to={`${base}/entries/${form}?record=${record}`}>
+          {t(type !== 'Appointment' ? 'entry.correct' : isOff ? 'entry.book-again' : 'entry.change')}
+        </Link>
+      )}
+      {type !== 'Appointment' || isOff ? null : (
+        <Act call="entry.cancel-appointment" words="entry.call-off" place={place} onDone={setHeight} />
+      )}
+      <Act call="entry.strike" words="entry.strike" place={place} onDone={setHeight} />
+    </div>
+  );
+}
+
+/** Done after a question: what everybody reads changes with it. */
+function Act(props: {
+  call: 'entry.strike' | 'entry.cancel-appointment';
+  words: 'entry.strike' | 'entry.call-off';
+  place: InputOf<'entry.strike'>;
+  onDone: (height: number) => void;
+}) {
+  const { call, words, place, onDone } = props;
+  const [isAsked, setAsked] = useState(false);
+  return (
+    <>
+      <Button kind="quiet" onClick={() => setAsked(true)}>
+        {t(words)}
+      </Button>
+      {isAsked ? (
+        <Question
+          title={t(`${words}.title`)}
+          call={call}
+          input={place}
+          action={t(words)}
+          closeLabel={t('entry.keep')}
+          onClose={() => setAsked(false)}
+          onDone={({ height }) => {
+            setAsked(false);
+            onDone(height);
+          }}
+        >
+          <p>{t(`${words}.text`)}</p>
+        </Question>
+      ) : null}
+    </>
+  );
+}

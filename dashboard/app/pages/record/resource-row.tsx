@@ -1,0 +1,55 @@
+import { Tag } from '../../design/index.ts';
+import type { ReadView } from '../../worker/record/resource-view.ts';
+import { said } from '../../i18n/format-phrase.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+
+/** Of a letter, a list has the beginning; its page has all. */
+const LINE_LENGTH_MAX = 200;
+const LETTERS: ReadonlySet<string> = new Set(['Communication', 'DocumentReference']);
+
+/** A resource in a list: what it is, what was found, and whether it counts. `href`: its page. */
+export function ReadLine({ read, href }: { read: ReadView; href?: string }) {
+  const whole = foundText(read);
+  const isLetter = href !== undefined && LETTERS.has(read.type) && whole.length > LINE_LENGTH_MAX;
+  const found = isLetter ? `${whole.slice(0, LINE_LENGTH_MAX)}…` : whole;
+  return (
+    <>
+      <span class="line-title">
+        {href === undefined ? <Title read={read} /> : <a href={href}>{<Title read={read} />}</a>}
+      </span>
+      {found === '' ? null : <span class="line-end">{read.struck === null ? found : <s>{found}</s>}</span>}
+    </>
+  );
+}
+
+/** What it is. `[Mass/volume]` in a name of LOINC says what the unit of the value says better. */
+export const headText = ({ head, type }: ReadView): string =>
+  type === 'Observation' ? said(head).replace(/ \[[^\]]+\](?= in )/, '') : said(head);
+
+/** What it is; struck through when it counts for nothing. */
+function Title({ read }: { read: ReadView }) {
+  const { type, struck } = read;
+  const text = headText(read) || type || t('clinical.untitled');
+  return struck === null ? <>{text}</> : <s>{text}</s>;
+}
+
+/** Why it counts for nothing, or what is outside the usual. */
+export function Marks({ read: { struck, flags } }: { read: ReadView }) {
+  return (
+    <>
+      {struck === null ? null : <Tag>{said(struck)}</Tag>}
+      {flags.map((flag) => (
+        <Tag key={flag} tone="halt">
+          {said({ word: flag })}
+        </Tag>
+      ))}
+    </>
+  );
+}
+
+/** Value and parts in one line. */
+export function foundText({ value, parts }: ReadView): string {
+  const named = parts.map((part) => listText([said(part.name), said(part.value)].filter(Boolean), ': '));
+  return listText([said(value), ...named].filter(Boolean), '; ');
+}

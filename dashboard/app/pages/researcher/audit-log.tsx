@@ -1,0 +1,64 @@
+import { useState } from 'preact/hooks';
+import { Data, Empty, Page as Frame, ProofLine, Table, Time } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { t } from '../../i18n/translate.ts';
+import { More, STEP } from '../common/show-more.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { participantText } from './participant.ts';
+
+/** What the patients see of this researcher. */
+export function Page() {
+  const [limit, setLimit] = useState(STEP);
+  const accesses = useCall('researcher.accesses', { limit });
+  return (
+    <Frame isWide title={t('researcher.accesses.title')} lead={t('researcher.accesses.lead')}>
+      <Ready state={accesses} what={t('researcher.reading')}>
+        {({ lines, older, height, signers, total }) =>
+          lines.length + older === 0 ? (
+            <Empty title={t('researcher.accesses.empty')}>
+              <p>{t('researcher.accesses.empty.text')}</p>
+            </Empty>
+          ) : (
+            <>
+              <Table
+                caption={t('researcher.accesses.title')}
+                isCaptionHidden
+                rows={lines}
+                keyOf={({ transaction }) => transaction}
+                columns={[
+                  {
+                    id: 'time',
+                    label: t('researcher.accesses.time'),
+                    cell: ({ timeMs }) => <Time atMs={timeMs} withSeconds />,
+                  },
+                  {
+                    id: 'what',
+                    label: t('researcher.accesses.what'),
+                    isHead: true,
+                    cell: ({ kind, records }) =>
+                      kind === 'access.search'
+                        ? t('researcher.accesses.search')
+                        : t('researcher.accesses.opened', { count: records }),
+                  },
+                  {
+                    id: 'patient',
+                    label: t('researcher.shared.patient'),
+                    cell: ({ patient }) => participantText(patient),
+                  },
+                  {
+                    id: 'study',
+                    label: t('researcher.study.protocol'),
+                    cell: ({ protocol }) =>
+                      protocol === '' ? t('design.unknown') : <Data isCode>{protocol}</Data>,
+                  },
+                ]}
+              />
+              <More older={older} onMore={() => setLimit(2 * limit)} />
+              {older === 0 ? <ProofLine height={height} signers={signers} total={total} /> : null}
+            </>
+          )
+        }
+      </Ready>
+    </Frame>
+  );
+}

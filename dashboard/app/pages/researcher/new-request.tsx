@@ -1,0 +1,228 @@
+import { useState } from 'preact/hooks';
+import {
+  Data,
+  Outcome,
+  Page as Frame,
+  problemIf,
+  RadiosField,
+  Steps,
+  TextArea,
+  TextField,
+} from '../../design/index.ts';
+import type { Step } from '../../design/index.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import { SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { PersonName, shortId } from '../common/person-name.tsx';
+import { Ready } from '../common/call-result.tsx';
+import { query } from '../../router/location.ts';
+import type { InputOf } from '../../worker/calls.ts';
+import { CARDS_MAX, cardsIn } from './patient-cards.ts';
+import { Sending } from './send-requests.tsx';
+
+interface Ask {
+  protocol: string;
+  title: string;
+  /** As scanned or pasted, one a line. */
+  cards: string;
+  /** The doctor of one patient; undefined for the patients themselves. */
+  doctor: { id: string; name: string } | undefined;
+  message: string;
+}
+
+type Study = Pick<Ask, 'protocol' | 'title'>;
+
+const EMPTY: Ask = { protocol: '', title: '', cards: '', doctor: undefined, message: '' };
+const LINES_NAMED_MAX = 10;
+/** As `isProtocol` of the records' room: letters, digits and `-./`, at least one digit. */
+const PROTOCOL = /^(?=[^ ]*\d)[A-Z0-9][A-Za-z0-9./-]{2,39}$/;
+
+/** Asks patients, or the doctor in charge of one, to share for a study. */
+export function Page() {
+  const studies = useCall('researcher.studies', undefined);
+  const [requests, setRequests] = useState<InputOf<'researcher.ask'>[]>();
+  const send = ({ protocol, title, cards, doctor, message }: Ask): void => {
+    const same = { protocol: protocol.trim(), title: title.trim(), to: doctor?.id ?? '', message };
+    setRequests(cardsIn(cards).patients.map((patient) => ({ ...same, patient })));
+  };
+  return (
+    <Frame title={t('researcher.ask.title')} lead={t('researcher.ask.lead')}>
+      {requests === undefined ? (
+        <Ready state={studies} what={t('researcher.reading')}>
+          {(all) => {
+            const known = all.filter(({ protocol }) => protocol !== '');
+            const linked = known.find(
+              ({ protocol }) => protocol === new URLSearchParams(query.value).get('study'),
+            );
+            return (
+              <Steps
+                steps={[studyStep(known), whoStep(), whyStep()]}
+                initial={{ ...EMPTY, protocol: linked?.protocol ?? '', title: linked?.title ?? '' }}
+                submitLabel={t('researcher.ask.submit')}
+                beforeSubmit={() => <p class="soft">{t('researcher.ask.reveals')}</p>}
+                onSubmit={send}
+              />
+            );
+          }}
+        </Ready>
+      ) : (
+        <Outcome>
+          <Sending requests={requests} onMore={() => setRequests(undefined)} />
+        </Outcome>
+      )}
+    </Frame>
+  );
+}
+
+const said = (text: string) => (text.trim() === '' ? t('design.unknown') : <Data>{text.trim()}</Data>);
+
+const studyStep = (known: readonly Study[]): Step<Ask> => ({
+  id: 'study',
+  title: t('researcher.ask.study'),
+  fields: ({ protocol, title }, set, problems) => (
+    <>
+      <KnownStudy known={known} study={{ protocol, title }} onChoose={set} />
+      <TextField
+        name="protocol"
+        label={t('researcher.study.protocol')}
+        hint={t('researcher.ask.protocol.hint')}
+        width="medium"
+        value={protocol}
+        onInput={(next) => set({ protocol: next })}
+        problems={problems}
+        lengthMax={40}
+      />
+      <TextField
+        name="title"
+        label={t('researcher.study.name')}
+        value={title}
+        onInput={(next) => set({ title: next })}
+        problems={problems}
+        lengthMax={80}
+      />
+    </>
+  ),
+  check: ({ protocol, title }) => [
+    ...problemIf(!PROTOCOL.test(protocol.trim()), 'protocol', t('researcher.ask.protocol.wrong')),
+    ...problemIf(title.trim() === '', 'title', t('researcher.ask.title.missing')),
+  ],
+  answers: ({ protocol, title }) => [
+    { label: t('researcher.study.protocol'), value: said(protocol) },
+    { label: t('researcher.study.name'), value: said(title) },
+  ],
+});
+
+/** A study that has participants is chosen by its name. */
+function KnownStudy(props: { known: readonly Study[]; study: Study; onChoose: (study: Study) => void }) {
+  const { known, study } = props;
+  if (known.length === 0) return null;
+  const at = known.findIndex(({ protocol, title }) => protocol === study.protocol && title === study.title);
+  return (
+    <RadiosField
+      name="known"
+      label={t('researcher.study.title')}
+      value={String(at)}
+      onChange={(chosen) => {
+        const { protocol, title } = known[Number(chosen)] ?? EMPTY;
+        props.onChoose({ protocol, title });
+      }}
+      choices={[
+        ...known.map(({ protocol, title }, i) => ({ value: String(i), label: title || protocol })),
+        { value: '-1', label: t('researcher.ask.study.other') },
+      ]}
+    />
+  );
+}
+
+const whoStep = (): Step<Ask> => ({
+  id: 'who',
+  title: t('researcher.ask.who'),
+  fields: ({ cards, doctor }, set, problems) => {
+    const { patients } = cardsIn(cards);
+    return (
+      <>
+        <TextArea
+          name="cards"
+          label={t('researcher.ask.cards')}
+          hint={t('researcher.ask.cards.hint')}
+          rows={6}
+          value={cards}
+          onInput={(next) => set({ cards: next, doctor: undefined })}
+          problems={problems}
+          lengthMax={CARDS_MAX * SCANNED_LENGTH_MAX}
+        />
+        <p role="status">{t('researcher.study.patients.text', { count: patients.length })}</p>
+        {patients.length === 1 ? (
+          <Whom patient={patients[0] ?? ''} doctor={doctor} onChange={(next) => set({ doctor: next })} />
+        ) : null}
+      </>
+    );
+  },
+  check: ({ cards }) => {
+    const { patients, wrongLines } = cardsIn(cards);
+    const lines = listText(wrongLines.slice(0, LINES_NAMED_MAX).map(String));
+    return [
+      ...problemIf(cards.trim() === '', 'cards', t('researcher.ask.cards.missing')),
+      ...problemIf(lines !== '', 'cards', t('researcher.ask.cards.wrong', { lines })),
+      ...problemIf(
+        patients.length > CARDS_MAX,
+        'cards',
+        t('researcher.ask.cards.many', { count: CARDS_MAX }),
+      ),
+    ].slice(0, 1);
+  },
+  answers: ({ cards, doctor }) => [
+    {
+      label: t('researcher.ask.cards'),
+      value: t('researcher.study.patients.text', { count: cardsIn(cards).patients.length }),
+    },
+    {
+      label: t('researcher.ask.whom'),
+      value: doctor === undefined ? t('researcher.ask.whom.each') : <PersonName {...doctor} />,
+    },
+  ],
+});
+
+/** The patient, or one of her doctors by name. */
+function Whom(props: { patient: string; doctor: Ask['doctor']; onChange: (doctor: Ask['doctor']) => void }) {
+  const { patient, doctor, onChange } = props;
+  const state = useCall('doctor.who-to-ask', { patient });
+  return (
+    <Ready state={state}>
+      {(people) => (
+        <RadiosField
+          name="whom"
+          label={t('researcher.ask.whom')}
+          value={doctor?.id ?? patient}
+          onChange={(chosen) => onChange(people.find(({ id, kind }) => id === chosen && kind === 'doctor'))}
+          choices={people.map(({ id, kind, name, home }) => ({
+            value: id,
+            label:
+              kind === 'doctor'
+                ? t('researcher.ask.whom.doctor', { name: name || shortId(id), home })
+                : t('researcher.ask.whom.patient'),
+          }))}
+        />
+      )}
+    </Ready>
+  );
+}
+
+const whyStep = (): Step<Ask> => ({
+  id: 'why',
+  title: t('researcher.ask.message'),
+  fields: ({ message }, set, problems) => (
+    <TextArea
+      name="message"
+      label={t('researcher.ask.message')}
+      hint={t('researcher.ask.message.hint')}
+      value={message}
+      onInput={(next) => set({ message: next })}
+      problems={problems}
+      lengthMax={2000}
+    />
+  ),
+  check: ({ message }) => problemIf(message.trim() === '', 'message', t('researcher.ask.message.missing')),
+  answers: ({ message }) => [{ label: t('researcher.ask.message'), value: said(message) }],
+});

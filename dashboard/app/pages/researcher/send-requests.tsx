@@ -1,0 +1,89 @@
+import { useEffect, useState } from 'preact/hooks';
+import { Button, CommitLine, Failure, Link, Notice, Progress, Table, Tag } from '../../design/index.ts';
+import { call } from '../../worker/rpc/call.ts';
+import type { CallError } from '../../worker/rpc/call-error.ts';
+import type { InputOf } from '../../worker/calls.ts';
+import { t } from '../../i18n/translate.ts';
+import { participantText } from './participant.ts';
+
+type Request = InputOf<'researcher.ask'>;
+/** The block of a request, or why this patient can not be asked. */
+type Result = number | CallError;
+
+/** Sends one after the other, for as long as the page is open. What fails for all of them stops it, until `goOn`. */
+function useSending(requests: readonly Request[]) {
+  const [results, setResults] = useState<readonly Result[]>([]);
+  const [stopped, setStopped] = useState<CallError>();
+  const next = stopped === undefined ? requests[results.length] : undefined;
+  useEffect(() => {
+    if (next === undefined) return;
+    const add = (result: Result): void => setResults((before) => [...before, result]);
+    call('researcher.ask', next).then(
+      ({ height }) => add(height),
+      (error: CallError) => (isOfThePatient(error) ? add(error) : setStopped(error)),
+    );
+  }, [next]);
+  return { results, stopped, isRunning: next !== undefined, goOn: () => setStopped(undefined) };
+}
+
+const isOfThePatient = ({ code, refusal }: CallError): boolean =>
+  code === 'not-found' || (refusal !== undefined && !refusal.startsWith('sender-'));
+
+/** Requests on their way, and what became of each. */
+export function Sending({ requests, onMore }: { requests: readonly Request[]; onMore: () => void }) {
+  const { results, stopped, isRunning, goOn } = useSending(requests);
+  const heights = results.filter((result) => typeof result === 'number');
+  const [sent, total] = [heights.length, requests.length];
+  return (
+    <>
+      <div role="status">
+        {isRunning ? null : (
+          <Notice tone={sent === total ? 'good' : 'wait'} title={t('researcher.ask.done', { sent, total })}>
+            {sent === 0 ? null : <CommitLine height={heights.at(-1)} />}
+            <p>
+              {t('researcher.ask.done.text')}{' '}
+              <Link to="/researcher/requests">{t('researcher.requests.title')}</Link>
+            </p>
+            <Button kind="secondary" onClick={onMore}>
+              {t('researcher.study.more')}
+            </Button>
+          </Notice>
+        )}
+      </div>
+      {isRunning ? (
+        <Progress step={{ what: 'asked', done: results.length, total }} label={t('researcher.ask.sending')} />
+      ) : null}
+      <Failure error={stopped} onRetry={goOn} />
+      <Table
+        caption={t('researcher.ask.results')}
+        pageSize={total}
+        rows={requests.map(({ patient }, at) => ({ patient, result: results[at] }))}
+        keyOf={({ patient }) => patient}
+        columns={[
+          {
+            id: 'patient',
+            label: t('researcher.shared.patient'),
+            isHead: true,
+            cell: ({ patient }) => participantText(patient),
+          },
+          {
+            id: 'result',
+            label: t('researcher.shared.state'),
+            cell: ({ result }) => <Said result={result} />,
+          },
+        ]}
+      />
+    </>
+  );
+}
+
+function Said({ result }: { result: Result | undefined }) {
+  if (result === undefined) return <Tag>{t('researcher.ask.unsent')}</Tag>;
+  if (typeof result === 'number') return <Tag tone="good">{t('researcher.ask.sent')}</Tag>;
+  return (
+    <>
+      <Tag tone="halt">{t('researcher.ask.failed')}</Tag>{' '}
+      {result.code === 'not-found' ? t('researcher.ask.nobody') : result.what}
+    </>
+  );
+}

@@ -1,0 +1,32 @@
+import type { Asking } from '../../state/use-confirmation.ts';
+import type { InputOf } from '../../worker/calls.ts';
+import type { GivenShare } from '../../worker/sharing/given-shares.ts';
+import { t } from '../../i18n/translate.ts';
+import { Question } from '../common/confirm-dialog.tsx';
+
+/** Ends a share, for the patient or her doctor. `name`: of who has it. */
+export function TakeBack<N extends 'patient.revoke' | 'doctor.revoke'>({
+  name,
+  ...question
+}: Pick<Asking<never>, 'onClose' | 'onDone'> & { name: string; call: N; input: InputOf<N> }) {
+  return (
+    <Question<'patient.revoke' | 'doctor.revoke'>
+      title={t('sharing.revoke.title', { name })}
+      action={t('sharing.revoke')}
+      {...question}
+    >
+      <p>{t('sharing.revoke.does')}</p>
+      <p>
+        <strong>{t('sharing.revoke.not')}</strong>
+      </p>
+    </Question>
+  );
+}
+
+/** Those that run and those that do not; `ended`: taken back on this page, which the list may not say yet. */
+export function runningAndPast<T extends GivenShare>(shares: readonly T[], ended: readonly T[]): [T[], T[]] {
+  const all = shares.map((one) =>
+    ended.some(({ id }) => id === one.id) ? { ...one, state: 'revoked' } : one,
+  );
+  return [all.filter(({ state }) => state === 'running'), all.filter(({ state }) => state !== 'running')];
+}

@@ -1,0 +1,127 @@
+import { effect, signal } from '@preact/signals';
+import type { ComponentType } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { Failure, Loading } from '../design/index.ts';
+import { NotFound, NotYours, SignInFirst } from '../shell/fallback-pages.tsx';
+import { connection, heardAtMs } from '../state/network.ts';
+import { session } from '../state/session.ts';
+import { ALERTS_PATH, waitingCount } from '../state/tasks.ts';
+import { CallError } from '../worker/rpc/call-error.ts';
+import { language, t } from '../i18n/translate.ts';
+import { ALL_ROUTES } from './all-routes.ts';
+import { path } from './location.ts';
+import { matchRoute } from './match.ts';
+import type { PageProps, Route } from './route.ts';
+
+interface Shown {
+  route: Route;
+  Page: ComponentType<PageProps>;
+}
+
+/** The page of the present path, for who may see it. */
+export function RouterView() {
+  const now = session.value;
+  const isSuspended = now.kind === 'signed-in' && now.person.state === 'suspended';
+  const match = matchRoute(isSuspended ? ALERTS_PATH : path.value, ALL_ROUTES);
+  const door = match === undefined ? 'open' : doorOf(match.route);
+  const loaded = useLoaded(door === 'open' ? match?.route : undefined);
+  const { key } = useArrival(match !== undefined && loaded.kind === 'shown' && loaded.route === match.route);
+  useEffect(() => {
+    if (match === undefined) nameDocument(t('shell.not-found.title'));
+    else if (door !== 'open') nameDocument(t('shell.sign-in'));
+  });
+  if (match === undefined) return <NotFound />;
+  if (door === 'wait') return <Loading />;
+  if (door === 'sign-in') return <SignInFirst />;
+  if (door === 'other-role') return <NotYours />;
+  if (loaded.kind !== 'shown' || loaded.route !== match.route) {
+    if (loaded.kind !== 'failed' && connection.value !== 'lost') return <Loading />;
+    return <Failure error={new CallError({ code: 'unreachable', facts: {} })} onRetry={loaded.retry} />;
+  }
+  return <loaded.Page key={key} parameters={match.parameters} />;
+}
+
+type Door = 'open' | 'wait' | 'sign-in' | 'other-role';
+
+function doorOf({ role }: Route): Door {
+  const now = session.value;
+  if (now.kind === 'returning') return 'wait';
+  if (role === 'public') return 'open';
+  // A locked window keeps what is on it, blurred; the lock screen lies over it.
+  if (now.kind === 'locked') return 'open';
+  if (now.kind !== 'signed-in') return 'sign-in';
+  return role === 'signed-in' || now.person.role === role ? 'open' : 'other-role';
+}
+
+type Loaded = { retry: () => void } & (
+  | { kind: 'loading' }
+  | { kind: 'failed' }
+  | ({ kind: 'shown' } & Shown)
+);
+
+function useLoaded(route: Route | undefined): Loaded {
+  const [shown, setShown] = useState<Shown>();
+  const [failed, setFailed] = useState<Route>();
+  const [round, setRound] = useState(0);
+  const chosen = language.value;
+  useEffect(() => {
+    if (route === undefined) return;
+    let isCurrent = true;
+    route.page().then(
+      ({ Page }) => {
+        if (!isCurrent) return;
+        setFailed(undefined);
+        // Before the page is shown: it may know a better name for itself.
+        nameDocument(t(route.title));
+        setShown({ route, Page });
+      },
+      () => {
+        if (isCurrent) setFailed(route);
+      },
+    );
+    return () => {
+      isCurrent = false;
+    };
+  }, [route, chosen, round]);
+  useEffect(() => {
+    if (failed === undefined) return;
+    const since = heardAtMs.peek();
+    // With every word of the node the page that could not be fetched is asked for again: the first try may come too early.
+    return heardAtMs.subscribe((heard) => {
+      if (heard !== since) setRound((n) => n + 1);
+    });
+  }, [failed]);
+  const retry = (): void => setRound((n) => n + 1);
+  if (route !== undefined && failed === route) return { kind: 'failed', retry };
+  return shown === undefined ? { kind: 'loading', retry } : { kind: 'shown', retry, ...shown };
+}
+
+/**
+ * A new page begins at its top, with its name in the title and the focus on its heading, as if it had been loaded:
+ * a screen reader then says where the person is. Before it is painted: what is typed as soon as the page shows must go
+ * to the field that was chosen, and not find the focus moved away.
+ */
+function useArrival(isShown: boolean): { key: string } {
+  const here = path.value;
+  const arrived = useRef<string>(undefined);
+  useLayoutEffect(() => {
+    if (!isShown || arrived.current === here) return;
+    const isFirst = arrived.current === undefined;
+    arrived.current = here;
+    if (isFirst) return;
+    window.scrollTo(0, 0);
+    document.querySelector<HTMLElement>('main h1')?.focus({ preventScroll: true });
+  }, [here, isShown]);
+  return { key: here };
+}
+
+const named = signal('');
+effect(() => {
+  const count = waitingCount();
+  if (named.value !== '')
+    document.title = `${count === 0 ? '' : `(${count}) `}${named.value} · ${t('shell.name')}`;
+});
+
+function nameDocument(title: string): void {
+  named.value = title;
+}

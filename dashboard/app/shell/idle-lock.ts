@@ -1,0 +1,31 @@
+import { endSession } from '../state/end-session.ts';
+import { IDLE_MAX_MS, sharedTouch } from '../state/resume-session.ts';
+import { session } from '../state/session.ts';
+
+const LOOK_EVERY_MS = 5_000;
+const SIGNS_OF_LIFE = ['pointerdown', 'pointermove', 'keydown', 'wheel', 'touchstart'] as const;
+
+/**
+ * Locks when nobody has touched any page of this browser for a while: the worker wipes the keys and the page is blurred
+ * at once. Wall time, because a sleeping computer stops timers: it is locked when it wakes.
+ */
+export function watchIdleness(idleMaxMs = IDLE_MAX_MS): () => void {
+  let touchedAtMs = Date.now();
+  const touch = (): void => {
+    // The first touch of a computer that wakes is no sign that somebody was there.
+    if (Date.now() - touchedAtMs >= idleMaxMs) look();
+    touchedAtMs = Date.now();
+  };
+  const look = (): void => {
+    touchedAtMs = sharedTouch(touchedAtMs);
+    if (session.value.kind === 'signed-in' && Date.now() - touchedAtMs >= idleMaxMs) endSession('lock');
+  };
+  for (const sign of SIGNS_OF_LIFE) window.addEventListener(sign, touch, { passive: true });
+  document.addEventListener('visibilitychange', look);
+  const timer = window.setInterval(look, LOOK_EVERY_MS);
+  return () => {
+    for (const sign of SIGNS_OF_LIFE) window.removeEventListener(sign, touch);
+    document.removeEventListener('visibilitychange', look);
+    window.clearInterval(timer);
+  };
+}

@@ -1,0 +1,112 @@
+import type { BlockEvent, NodeStatus } from '#client/sdk';
+
+/** The node says something at least every 5 s; after this much silence the connection counts as lost. */
+const SILENCE_MAX_MS = 12_000;
+const RETRY_FIRST_MS = 1_000;
+const RETRY_MAX_MS = 10_000;
+/** Longer than a tab with the stream needs to say that it is lost: then another takes its place. */
+const LEADER_SILENCE_MAX_MS = 30_000;
+/** Of the lock and of the channel. */
+const NAME = 'phr-live';
+
+export interface LiveListener {
+  onStatus(status: NodeStatus): void;
+  onBlock(block: BlockEvent): void;
+  /** Something has come for the person of which no block tells. */
+  onAdvice(): void;
+  onConnection(state: 'connected' | 'lost'): void;
+  /** The session that the stream was opened with is over. */
+  onSessionEnded(isClosed: boolean): void;
+}
+
+type Said = { kind: 'status' | 'block' | 'session' | 'advice' | 'lost'; data: string };
+
+/**
+ * Follows the events of the node and comes back by itself. Of all tabs of a browser one has the stream and tells the others:
+ * over HTTP/1.1 a browser opens six connections to a node, and the seventh tab would wait for ever.
+ */
+export function follow(url: string, listener: LiveListener): { reopen: () => void } {
+  const channel = new BroadcastChannel(NAME);
+  let stream: ReturnType<typeof openStream> | undefined;
+  let silence = 0;
+  const hear = ({ kind, data }: Said): void => {
+    if (kind === 'session') listener.onSessionEnded(data.includes('closed'));
+    else if (kind === 'block') listener.onBlock(JSON.parse(data) as BlockEvent);
+    else if (kind === 'advice') listener.onAdvice();
+    else listener.onConnection(kind === 'lost' ? 'lost' : 'connected');
+    if (kind === 'status') listener.onStatus(JSON.parse(data) as NodeStatus);
+    window.clearTimeout(silence);
+    if (stream === undefined) silence = window.setTimeout(() => wait(true), LEADER_SILENCE_MAX_MS);
+  };
+  const lead = (): Promise<never> => {
+    window.clearTimeout(silence);
+    stream = openStream(url, (said) => {
+      hear(said);
+      channel.postMessage(said);
+    });
+    return new Promise(() => undefined);
+  };
+  /** Until the tab that has the stream is closed, or another takes it away because it is silent. */
+  const wait = (steal: boolean): void => {
+    const locks = navigator.locks as LockManager | undefined;
+    if (locks === undefined) {
+      void lead();
+      return;
+    }
+    locks.request(NAME, { steal }, lead).catch(() => {
+      stream?.close();
+      stream = undefined;
+      wait(false);
+    });
+  };
+  channel.addEventListener('message', ({ data }: MessageEvent<Said | 'reopen'>) => {
+    if (data === 'reopen') stream?.reopen();
+    else if (stream === undefined) hear(data);
+  });
+  const reopen = (): void => (stream === undefined ? channel.postMessage('reopen') : stream.reopen());
+  wait(false);
+  // A new tab learns at once what the others know: the node says it to every new stream.
+  reopen();
+  return { reopen };
+}
+
+/**
+ * EventSource retries a broken connection but gives up for good on an answer like 503, and it does not notice a node that is
+ * frozen with its connections open: so silence is watched and every loss opens a new source.
+ */
+function openStream(url: string, say: (said: Said) => void): { reopen: () => void; close: () => void } {
+  let retryMs = RETRY_FIRST_MS;
+  let timer = 0;
+  let source: EventSource;
+  const close = (): void => {
+    window.clearTimeout(timer);
+    source.close();
+  };
+  const lose = (): void => {
+    close();
+    say({ kind: 'lost', data: '' });
+    timer = window.setTimeout(open, retryMs);
+    retryMs = Math.min(RETRY_MAX_MS, retryMs * 2);
+  };
+  function open(): void {
+    source = new EventSource(url);
+    timer = window.setTimeout(lose, SILENCE_MAX_MS);
+    source.addEventListener('error', lose);
+    for (const kind of ['status', 'block', 'session', 'advice'] as const)
+      source.addEventListener(kind, ({ data }: MessageEvent<string>) => {
+        window.clearTimeout(timer);
+        timer = window.setTimeout(lose, SILENCE_MAX_MS);
+        retryMs = RETRY_FIRST_MS;
+        say({ kind, data });
+      });
+  }
+  open();
+  return {
+    close,
+    // With the cookie as it is now: the node tells a stream about the session that it was opened with.
+    reopen: () => {
+      close();
+      open();
+    },
+  };
+}

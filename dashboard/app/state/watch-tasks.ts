@@ -1,0 +1,60 @@
+import { call } from '../worker/rpc/call.ts';
+import { advised, blocks } from './network.ts';
+import { session } from './session.ts';
+import { ALERTS_PATH, news, NOTIFY, waiting } from './tasks.ts';
+import { notify } from './notifications.ts';
+
+/** Blocks that come together are looked at together. */
+const CALM_MS = 2_000;
+/** Whose things were counted last: what waited when she signed in is on the page that she sees. */
+let person = '';
+/** Counts that were begun, and the newest of them that was taken: a slow one must not bring back what has been read since. */
+let [begun, taken] = [0, 0];
+
+/** What waits now: at once, for who has just looked at it. */
+export async function count(): Promise<void> {
+  const now = session.peek();
+  if (now.kind !== 'signed-in' || now.person.state !== 'active') return;
+  const { role } = now.person;
+  // Nobody looks, and nobody wants to be told.
+  if (document.hidden && localStorage.getItem(NOTIFY) !== 'on') return;
+  const turn = (begun += 1);
+  // Each count can fail alone, and then keeps its last value: a record that does not open must not hide an alert.
+  const [tasks, alerts] = await Promise.all([
+    role === 'researcher' ? {} : call(`${role}.waiting`, undefined).catch(() => undefined),
+    call('account.alert-count', undefined).catch(() => undefined),
+  ]);
+  if ((tasks === undefined && !alerts) || session.peek() !== now || turn < taken) return;
+  const last = person === now.person.id ? waiting.peek() : {};
+  const found = { ...(tasks ?? last), [ALERTS_PATH]: alerts ?? last[ALERTS_PATH] ?? 0 };
+  taken = turn;
+  const [before, isFirst] = [waiting.peek(), person !== now.person.id];
+  person = now.person.id;
+  if (JSON.stringify(before) === JSON.stringify(found)) return;
+  waiting.value = found;
+  if (isFirst) return;
+  news.value += 1;
+  if (Object.entries(found).some(([page, many]) => many > (before[page] ?? 0))) notify();
+}
+
+let timer = 0;
+let isFollowed = false;
+
+function soon(): void {
+  window.clearTimeout(timer);
+  timer = window.setTimeout(() => void count(), CALM_MS);
+}
+
+/** Counts after every block, for as long as the page is open. Not on loading: this script comes with the first page. */
+export function followWaiting(): void {
+  void count();
+  if (isFollowed) return;
+  isFollowed = true;
+  blocks.subscribe(soon);
+  advised.subscribe(soon);
+  document.addEventListener('visibilitychange', soon);
+  session.subscribe(({ kind }) => {
+    if (kind === 'signed-out') waiting.value = {};
+    else soon();
+  });
+}

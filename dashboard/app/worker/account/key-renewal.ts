@@ -1,0 +1,38 @@
+import type { PhrClient } from '#client/sdk';
+import { ClientError } from '#client/sdk';
+import type { WorkerContext } from '../rpc/context.ts';
+
+/** The pages that somebody waits for come first. */
+const AFTER_MS = 10_000;
+
+/**
+ * Some time after the sign-in: makes a passphrase anew that opens the account alone, finishes a replacement of keys, and looks after the keys of everybody
+ * whom the person has keys of. A patient's devices write on with their old keys until somebody in charge of her does so.
+ */
+export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): void {
+  const { client, person } = account.signedIn;
+  const isHere = (): boolean => account.view.kind === 'signed-in' && account.signedIn.client === client;
+  const renew = async (): Promise<void> => {
+    if (!isHere() || person.state === 'suspended') return;
+    await client.account.strengthenPassphrase();
+    if (client.keys.former !== undefined) await client.rotation.resume().catch(() => undefined);
+    const isHolder = person.role === 'patient' || person.role === 'doctor';
+    if (isHolder && person.state === 'active') await renewKeys(client, isHere);
+  };
+  setTimeout(() => void renew().catch(() => undefined), AFTER_MS);
+}
+
+async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void> {
+  const { id } = client.keys;
+  const [wards, inCharge] = await Promise.all([client.guardians.wards(id), client.care.patients(id)]);
+  const patients = inCharge.filter(({ status, hasKeys }) => status === 'active' && hasKeys);
+  for (const patient of [id, ...wards, ...patients.map((one) => one.patient)]) {
+    if (!isHere()) return;
+    try {
+      await client.care.renewKeys(patient);
+    } catch (error) {
+      // One patient hides no other: her right or his may be over, or the keys are sealed to former ones.
+      if (!(error instanceof ClientError)) throw error;
+    }
+  }
+}

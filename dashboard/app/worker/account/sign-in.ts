@@ -1,0 +1,116 @@
+import type { PersonKeys } from '#crypto';
+import { fromHex, toHex } from '#crypto';
+import type { Person } from '#consensus/ledger';
+import { ClientError, createClient, unlockAccount, withFormerKeys } from '#client/sdk';
+import type { PhrClient, Unlock } from '#client/sdk';
+import { learnInstitutions } from '../institutions.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import type { PersonView } from '../rpc/protocol.ts';
+import { keptVault } from '../browser-store/verified-heights.ts';
+import { placeOf } from './serving-node.ts';
+import { renewKeysLater } from './key-renewal.ts';
+import { keptKeyrings } from '../cache/keyring-cache.ts';
+import { reportStore } from '../browser-store/audit-outbox.ts';
+
+/** What unlocking led to: in, or an account that is closed by a decision of the institution. */
+export type Entry =
+  | { kind: 'in'; person: PersonView }
+  | { kind: 'closed'; state: string }
+  /** The keys are good, and the ledger knows nobody with them. */
+  | { kind: 'unknown' };
+
+/** A way in as the page sends it; `person` is the number for a code whose keys were changed. */
+export type UnlockInput = Unlock & { readonly person?: string };
+
+/** The keys of an account out of one way into it. @throws CryptoError, ClientError */
+export async function keysOf(
+  { signal }: Pick<WorkerContext, 'signal'>,
+  unlock: UnlockInput,
+): Promise<PersonKeys> {
+  const place = await placeOf(signal);
+  const vault = await keptVault(toHex(place.chainId));
+  const keys = await unlockAccount({ ...place, vault }, unlock, { signal });
+  if (unlock.kind === 'passkey') unlock.prf.fill(0);
+  return unlock.person === undefined || unlock.person === '' ? keys : { ...keys, id: fromHex(unlock.person) };
+}
+
+/** A client that refuses an older state, or another history of members, than this browser has verified in any visit. */
+export async function clientOf(context: Pick<WorkerContext, 'signal'>, keys: PersonKeys): Promise<PhrClient> {
+  const place = await placeOf(context.signal);
+  return createClient({
+    baseUrl: place.baseUrl,
+    genesis: place.genesisBytes,
+    nodeId: toHex(place.nodeId),
+    backend: place.backend,
+    keys: await withFormerKeys(place, keys, { signal: context.signal }),
+    members: place.members,
+    vault: await keptVault(toHex(place.chainId)),
+    keptKeyrings: async () => keptKeyrings(keys),
+    reportStore,
+  });
+}
+
+/**
+ * Lets keys into the worker's state when the node lets them in.
+ * @param from `running session`: the browser has the session of another page, and goes on with it
+ */
+export async function enter(
+  context: WorkerContext,
+  keys: PersonKeys,
+  name: string,
+  from: 'sign-in' | 'running session' = 'sign-in',
+): Promise<Entry> {
+  const { signal } = context;
+  const client = await clientOf(context, keys);
+  const refusal = from === 'sign-in' ? await signIn(client, signal) : undefined;
+  if (refusal !== undefined) return refusal;
+  const self = await client.people.myself({ signal });
+  await learnInstitutions(client, { signal });
+  if (self === undefined || self.role === 'device' || self.role === 'node') return { kind: 'unknown' };
+  const person: PersonView = {
+    id: toHex(self.id),
+    role: self.role,
+    state: self.status,
+    name: await ownName(client, self, name, signal),
+  };
+  signal.throwIfAborted();
+  context.account.enter({ client, person });
+  renewKeysLater(context);
+  return { kind: 'in', person };
+}
+
+/** Opens a session, or says why the node gives none. New keys whose replacement was interrupted finish it first. */
+export async function signIn(client: PhrClient, signal: AbortSignal): Promise<Entry | undefined> {
+  try {
+    await client.signIn({ signal }).catch(async (error: unknown) => {
+      if (error instanceof ClientError && error.api?.facts?.['state'] === 'suspended') {
+        await client.signIn({ signal, toObject: true });
+        return;
+      }
+      const isUnknown = error instanceof ClientError && error.api?.code === 'unauthorized';
+      if (!isUnknown || client.keys.former === undefined) throw error;
+      await client.rotation.resume({ signal });
+    });
+    return undefined;
+  } catch (error) {
+    const api = error instanceof ClientError ? error.api : undefined;
+    const state = api?.facts?.['state'];
+    if (api?.code === 'forbidden' && typeof state === 'string') return { kind: 'closed', state };
+    if (api?.code === 'unauthorized') return { kind: 'unknown' };
+    throw error;
+  }
+}
+
+/** As she calls herself; an account that waits can not read its own application yet. */
+async function ownName(client: PhrClient, self: Person, name: string, signal: AbortSignal): Promise<string> {
+  try {
+    const profile = self.status === 'active' ? await client.profiles.of(self, { signal }) : undefined;
+    if (profile !== undefined) return `${profile.given} ${profile.family}`;
+  } catch (error) {
+    if (signal.aborted) throw error;
+  }
+  // A suspended account cannot list its credentials.
+  if (name !== '' || self.status === 'suspended') return name;
+  const wraps = await client.account.wraps({ signal });
+  return wraps.find(({ kind }) => kind === 'passphrase')?.label ?? '';
+}

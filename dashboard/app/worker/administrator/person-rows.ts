@@ -1,0 +1,118 @@
+import { equalBytes, personIdOf, toHex } from '#crypto';
+import { approvalsNeeded, readPerson, stateKeys } from '#consensus/ledger';
+import type { Person, PersonRole } from '#consensus/ledger';
+import { mapConcurrently } from '#client/sdk';
+import type { CallOptions, PhrClient, Profile } from '#client/sdk';
+import { institutionWith } from '../institutions.ts';
+import { institutionName, nameOf, profileOf } from '../directory.ts';
+
+/** Acts that are looked at for the first one of somebody. */
+const FIRST_ACTS = 8;
+
+/** Somebody in a list. Ids are hex. */
+export interface PersonLine {
+  id: string;
+  role: string;
+  state: string;
+  home: string;
+  /** Empty when the reader can not know it. */
+  name: string;
+  registeredAtMs: number;
+  registeredHeight: number;
+}
+
+/** Somebody who waits for a decision. */
+export interface Applicant extends PersonLine {
+  profile: Profile | null;
+  approvals: number;
+  needed: number;
+  /** The reader has given her voice already. */
+  isDecidedByMe: boolean;
+}
+
+/** When somebody applied; first administrators never did, and count from the genesis on. */
+export async function appliedAtMs(
+  client: PhrClient,
+  { id, home, registeredHeight }: Person,
+  options: CallOptions,
+): Promise<number> {
+  const first = institutionWith(client, home)?.administrators ?? [];
+  if (first.some((keys) => equalBytes(personIdOf(keys), id))) return client.genesis.timeMs;
+  // An application is the first of all that is said of somebody, and few things are said of most.
+  const { entries } = await client.people.acts(id, { ...options, limit: FIRST_ACTS });
+  const applied = entries.find(({ height }) => height === registeredHeight);
+  return applied?.timeMs ?? (await client.chain.block(registeredHeight, options)).header.time;
+}
+
+/** Somebody, and when she applied. */
+export type Applied = Person & { timeMs: number };
+
+/**
+ * People of some institutions with the newest state, whatever became of their applications: newest first, and last the first
+ * administrators, who are always there.
+ */
+export async function peopleAt(
+  client: PhrClient,
+  homes: readonly Uint8Array[],
+  roles: readonly PersonRole[],
+  options: CallOptions & { readonly limit?: number },
+): Promise<{ people: Applied[]; older: number }> {
+  const { entries, older } = await client.people.listed(homes, roles, options);
+  const isHere = ({ home }: Person): boolean => homes.some((id) => equalBytes(id, home));
+  const registered = await mapConcurrently(
+    entries.filter(({ person }) => isHere(person)),
+    async ({ person, act }) => {
+      const isFrom = act.kind === 'person.register';
+      return { ...person, timeMs: isFrom ? act.timeMs : await appliedAtMs(client, person, options) };
+    },
+  );
+  const keys = roles.includes('administrator')
+    ? homes.flatMap((id) => institutionWith(client, id)?.administrators ?? [])
+    : [];
+  const ids = keys.map(personIdOf);
+  const { get } = await client.read(ids.map(stateKeys.person), options);
+  const first = ids.flatMap((id) => readPerson(get, id) ?? []);
+  const timeMs = client.genesis.timeMs;
+  return { people: [...registered, ...first.map((one) => ({ ...one, timeMs }))], older };
+}
+
+/** People of an institution about whom something of this kind was ever begun: what became of it the state says. */
+export async function concernedAt(
+  client: PhrClient,
+  home: Uint8Array,
+  topic: 'guardianship' | 'move' | 'recovery',
+  options: CallOptions,
+): Promise<Person[]> {
+  const { entries } = await client.people.listed([home], [topic], options);
+  return entries.map(({ person }) => person).filter((person) => equalBytes(person.home, home));
+}
+
+export async function personLine(
+  client: PhrClient,
+  person: Applied,
+  options: CallOptions,
+): Promise<PersonLine> {
+  return {
+    id: toHex(person.id),
+    role: person.role,
+    state: person.status,
+    home: institutionName(client, person.home),
+    name: await nameOf(client, person, options),
+    registeredAtMs: person.timeMs,
+    registeredHeight: person.registeredHeight,
+  };
+}
+
+export async function applicantLine(
+  client: PhrClient,
+  person: Applied,
+  options: CallOptions,
+): Promise<Applicant> {
+  return {
+    ...(await personLine(client, person, options)),
+    profile: await profileOf(client, person, options),
+    approvals: person.approvals.length,
+    needed: person.role === 'device' ? 0 : approvalsNeeded(person.role),
+    isDecidedByMe: person.approvals.some((id) => equalBytes(id, client.keys.id)),
+  };
+}

@@ -1,0 +1,89 @@
+import { toHex } from '#crypto';
+import { validatorsOf } from '#consensus/ledger';
+import { ChainReplay, ClientError } from '#client/sdk';
+import type { CallOptions, PhrClient } from '#client/sdk';
+
+/** What a verified chain says of itself, for the page. */
+export interface ChainReport {
+  /** False of a chain that is longer than a browser can execute: all else is of its beginning. */
+  isWhole: boolean;
+  blocks: number;
+  transactions: number;
+  height: number;
+  hash: string;
+  stateRoot: string;
+  timeMs: number;
+  signersMin: number;
+  signersMax: number;
+  validators: number;
+  quorum: number;
+  laterRounds: number;
+  nodes: NodeReport[];
+  /** How long this browser worked on it. */
+  tookMs: number;
+}
+
+/** One institution as the certificates show it. */
+export interface NodeReport {
+  id: string;
+  name: string;
+  /** Blocks that carry its signature. */
+  signed: number;
+  proposed: number;
+  /** The newest block with its signature; 0 when there is none. */
+  lastSigned: number;
+  /** Its newest signed word on how far it is, as the reader's node heard it; null when it heard none. */
+  heard: number | null;
+  isConnected: boolean;
+  isSelf: boolean;
+}
+
+async function isReplayed(replay: ChainReplay, options: CallOptions): Promise<boolean> {
+  try {
+    await replay.catchUp(options);
+    return true;
+  } catch (error) {
+    if (error instanceof ClientError && error.code === 'input-invalid') return false;
+    throw error;
+  }
+}
+
+/** Executes the ledger anew and says what came out, and what each institution signed. */
+export async function verifyChain(client: PhrClient, options: CallOptions): Promise<ChainReport> {
+  const begun = performance.now();
+  const replay = new ChainReplay(client);
+  const [isWhole, status] = await Promise.all([isReplayed(replay, options), client.status(options)]);
+  const { report } = replay;
+  const validators = validatorsOf(client.genesis);
+  const nodes = validators.map(({ id }, index): NodeReport => {
+    const text = toHex(id);
+    const said = status.validators.find((one) => one.id === text);
+    const { count = 0, last = 0 } = report.signed.get(text) ?? {};
+    return {
+      id: text,
+      name: said?.name ?? text.slice(0, 8),
+      signed: count,
+      proposed: report.proposers.get(index) ?? 0,
+      lastSigned: last,
+      heard: said?.height ?? null,
+      isConnected: said?.connected ?? false,
+      isSelf: said?.self ?? false,
+    };
+  });
+  return {
+    isWhole,
+    blocks: report.blocks,
+    transactions: report.transactions,
+    height: report.height,
+    hash: toHex(report.hash),
+    stateRoot: toHex(report.stateRoot),
+    timeMs: report.timeMs,
+    signersMin: report.signersMin,
+    signersMax: report.signersMax,
+    validators: validators.length,
+    quorum: status.quorum,
+    laterRounds: report.laterRounds,
+    nodes,
+    tookMs: Math.round(performance.now() - begun),
+  };
+}

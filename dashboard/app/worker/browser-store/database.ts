@@ -1,0 +1,97 @@
+import type { MemberTrust } from '#client/sdk';
+
+/** What this browser keeps between visits. Nothing of it is readable without an account, or worth reading. */
+export interface KeptDraft {
+  /** Hex; the name does not tell the form. */
+  slot: string;
+  /** Hex; the same for all drafts of one person. */
+  owner: string;
+  box: Uint8Array;
+  savedAtMs: number;
+}
+
+export interface KeptHeight {
+  /** Chain id, hex. */
+  chain: string;
+  /** The newest height whose certificate was verified here. */
+  height: number;
+  /** The newest members that were verified here. Absent in entries that earlier releases wrote. */
+  trust?: MemberTrust | null;
+}
+
+/** The contents of a sealed keyring, sealed again under keys of the account. */
+export type KeptKeyring = KeptDraft;
+
+/** How far a person has read her messages. */
+export type KeptMarks = KeptDraft;
+
+/** A sealed audit line that waits for the network. */
+export interface KeptReport {
+  name: string;
+  box: Uint8Array;
+}
+
+interface Stores {
+  reports: KeptReport;
+  drafts: KeptDraft;
+  keyrings: KeptKeyring;
+  marks: KeptMarks;
+  heights: KeptHeight;
+}
+
+const NAME = 'phr-mesh';
+/** Version 1 had no keyrings, version 2 no marks, version 3 no reports. */
+const VERSION = 4;
+let opening: Promise<IDBDatabase> | undefined;
+
+function open(): Promise<IDBDatabase> {
+  return new Promise((resolve, reject) => {
+    const request = indexedDB.open(NAME, VERSION);
+    request.addEventListener('upgradeneeded', () => {
+      const { result } = request;
+      for (const name of ['drafts', 'keyrings', 'marks'].filter(
+        (one) => !result.objectStoreNames.contains(one),
+      ))
+        result.createObjectStore(name, { keyPath: 'slot' }).createIndex('owner', 'owner');
+      if (!result.objectStoreNames.contains('heights'))
+        result.createObjectStore('heights', { keyPath: 'chain' });
+      if (!result.objectStoreNames.contains('reports'))
+        result.createObjectStore('reports', { keyPath: 'name' });
+    });
+    request.addEventListener('success', () => {
+      // A newer page in another window waits for it.
+      request.result.addEventListener('versionchange', () => {
+        request.result.close();
+        opening = undefined;
+      });
+      resolve(request.result);
+    });
+    request.addEventListener('error', () => reject(request.error ?? new Error('no storage')));
+    request.addEventListener('blocked', () => reject(new Error('storage is held by an older page')));
+  });
+}
+
+/** One request to one store. Rejects where a browser keeps nothing, as in some private windows. */
+export async function ask<Name extends keyof Stores, T>(
+  store: Name,
+  mode: IDBTransactionMode,
+  request: (objects: IDBObjectStore) => IDBRequest<T>,
+): Promise<T> {
+  opening ??= open();
+  let database: IDBDatabase;
+  try {
+    database = await opening;
+  } catch (error) {
+    opening = undefined;
+    throw error;
+  }
+  return new Promise((resolve, reject) => {
+    const transaction = database.transaction(store, mode, {
+      // A record is shown on the strength of a stored audit line, so that must survive a power cut.
+      durability: store === 'reports' ? 'strict' : 'default',
+    });
+    const asked = request(transaction.objectStore(store));
+    transaction.addEventListener('complete', () => resolve(asked.result));
+    transaction.addEventListener('abort', () => reject(transaction.error ?? new Error('storage refused')));
+  });
+}

@@ -1,0 +1,37 @@
+import { emptyVault } from '#client/sdk';
+import type { MemberTrust, Vault } from '#client/sdk';
+import { ask } from './database.ts';
+import type { KeptHeight } from './database.ts';
+
+/** A vault with the newest height and members of a network that this browser has verified; empty if it has stored none. */
+export async function keptVault(chain: string): Promise<Vault> {
+  try {
+    const kept = await ask('heights', 'readonly', (heights) => heights.get(chain) as IDBRequest<unknown>);
+    const { height, trust } = (kept ?? {}) as Partial<KeptHeight>;
+    return {
+      ...emptyVault(),
+      newestHeight: isHeight(height) ? height : 0,
+      trust: isTrust(trust) ? trust : null,
+    };
+  } catch {
+    return emptyVault();
+  }
+}
+
+/** Stores a vault's height and members. Never lowers the height, because several windows may write at once. */
+export async function keepHeight(chain: string, { newestHeight: height, trust }: Vault): Promise<void> {
+  try {
+    if (height <= (await keptVault(chain)).newestHeight) return;
+    await ask('heights', 'readwrite', (heights) =>
+      heights.put({ chain, height, trust } satisfies KeptHeight),
+    );
+  } catch {
+    // A browser that keeps nothing still verifies everything within this visit.
+  }
+}
+
+const isHeight = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
+
+const isTrust = (value: Partial<MemberTrust> | null | undefined): value is MemberTrust =>
+  isHeight(value?.fromHeight) && value.hash instanceof Uint8Array && Number.isSafeInteger(value.timeMs);

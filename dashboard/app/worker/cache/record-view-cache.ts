@@ -1,0 +1,41 @@
+import { equalBytes } from '#crypto';
+import type { Self } from '../record/chart-access.ts';
+import { keepView, lastView } from './view-cache.ts';
+import { marksOf } from './change-tokens.ts';
+import { proofAt } from '../record/proof.ts';
+import type { ProofView } from '../record/proof.ts';
+
+/** A part of a page that was made of a whole record. */
+interface Proven {
+  /** Null when something of it could not be read. */
+  proof: ProofView | null;
+}
+
+interface Kept<T> {
+  /** Of the record, the day and the program that it was made of. */
+  mark: string;
+  page: T;
+}
+
+/**
+ * What is said of the signed-in patient's own record: as it was last while nothing has changed since, which the ledger proves, and
+ * otherwise made anew. `show` gets what it said last until then. Another's record is read each time, so that its owner learns of it.
+ * @param program address of the script that makes it: a new one may read the same record otherwise
+ */
+export async function keptPage<T extends Proven>(
+  { client, patient, options }: Self,
+  { name, program }: { name: string; program: string },
+  make: () => Promise<T>,
+  show: (last: T | undefined) => void | Promise<void>,
+): Promise<T> {
+  if (!equalBytes(patient, client.keys.id)) return await make();
+  const last = await lastView<Kept<T>>(client, name);
+  const [[changes = '']] = await Promise.all([marksOf(client, [patient], options), show(last?.page)]);
+  const mark = [changes, new Date().toDateString(), program].join();
+  if (last?.mark === mark)
+    return { ...last.page, proof: await proofAt(client, (await client.head(options)).height, options) };
+  const page = await make();
+  if (page.proof !== null && page.proof.gap === undefined)
+    keepView(client, name, { mark, page } satisfies Kept<T>);
+  return page;
+}

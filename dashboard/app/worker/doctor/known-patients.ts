@@ -1,0 +1,116 @@
+import { toHex } from '#crypto';
+import { mapConcurrently } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { institutionName, listedName } from '../directory.ts';
+import { keepView, lastView } from '../cache/view-cache.ts';
+import { personOrNothing } from '../record/patient-identity.ts';
+import type { PersonView } from '../record/patient-identity.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { assignmentsOf, wardOf } from '../record/doctor-access.ts';
+import { receivedShares } from '../sharing/received-shares.ts';
+
+/** Somebody whom this doctor may have to ask about, by name. */
+export interface KnownPatient {
+  id: string;
+  person: PersonView;
+}
+
+/** Of these patients those whose record this doctor may read: their names, by id. */
+export async function patientsByName(
+  context: WorkerContext,
+  ids: readonly string[],
+): Promise<Map<string, PersonView>> {
+  const assignments = await assignmentsOf(context);
+  const wards = new Set(
+    assignments
+      .filter(({ status, hasKeys }) => status === 'active' && hasKeys)
+      .map(({ patient }) => toHex(patient)),
+  );
+  const mine = [...new Set(ids)].filter((id) => wards.has(id));
+  const named = await Promise.all(
+    mine.map(async (id): Promise<[string, PersonView]> => {
+      const self = wardOf(context, id);
+      return [id, await personOrNothing({ ...self, options: { ...self.options, reports: 'openings' } })];
+    }),
+  );
+  return new Map(named.filter(([, { name }]) => name !== ''));
+}
+
+/** Patients of others whom this doctor knows by name, since something of them is or was shared with her. */
+export async function knownPatients(context: WorkerContext): Promise<KnownPatient[]> {
+  const { client } = context.signedIn();
+  const shares = await receivedShares(client, { signal: context.signal });
+  const people = shares.flatMap(({ grant, letter }) =>
+    letter.patient === ''
+      ? []
+      : [[toHex(grant.patient), { name: letter.patient, born: letter.born }] as const],
+  );
+  return [...new Map(people)]
+    .map(([id, person]) => ({ id, person }))
+    .toSorted((a, b) => a.person.name.localeCompare(b.person.name));
+}
+
+/** Patients who were approved with this name and date of birth: their numbers, and where they are registered. */
+export interface FoundPatients {
+  found: { id: string; home: string }[];
+  /** Institutions of whose patients some or all could not be looked for. */
+  unchecked: string[];
+}
+
+/** Whom this doctor has looked for by name in this sign-in, and found. */
+const searched = new WeakMap<PhrClient, Map<string, PersonView>>();
+
+/** Somebody whom this doctor has found by name in this sign-in. */
+export const searchedPatient = (client: PhrClient, id: string): PersonView | undefined =>
+  searched.get(client)?.get(id);
+
+/** Under which the names of those whom she asked for are kept, sealed: a request does not say them. */
+const ASKED = 'asked 1';
+const ASKED_MAX = 500;
+
+const askedPatients = async (client: PhrClient): Promise<[string, PersonView][]> =>
+  (await lastView(client, ASKED)) ?? [];
+
+/** Keeps the name that she typed, or under which she found somebody whom she asks, for her other devices and days. */
+export async function keepAsked(client: PhrClient, id: string, typed: string): Promise<void> {
+  const person = typed === '' ? searchedPatient(client, id) : { name: typed, born: '' };
+  if (person === undefined) return;
+  const others = (await askedPatients(client)).filter(([other]) => other !== id);
+  keepView(client, ASKED, [[id, person], ...others].slice(0, ASKED_MAX));
+}
+
+/** @throws ClientError `input-invalid` for no name or day */
+export async function findPatient(
+  { signedIn, signal }: WorkerContext,
+  input: { family: string; given: string; birthDate: string },
+): Promise<FoundPatients> {
+  const { client } = signedIn();
+  const identity = { familyName: input.family, givenNames: input.given, birthDate: input.birthDate };
+  const { matches, unchecked } = await client.identities.find(identity, { signal });
+  const found = await mapConcurrently(matches, async ({ person: id }) => {
+    const person = await client.people.find(id, { signal });
+    const isThere = person?.role === 'patient' && person.status === 'active';
+    return isThere ? [{ id: toHex(id), home: institutionName(client, person.home) }] : [];
+  });
+  const names = unchecked.map(({ institution }) => institutionName(client, institution));
+  const known = searched.get(client) ?? new Map<string, PersonView>();
+  searched.set(client, known);
+  const name = listedName(input);
+  for (const { id } of found.flat()) known.set(id, { name, born: input.birthDate });
+  return { found: found.flat(), unchecked: [...new Set(names)] };
+}
+
+/** Names of patients, whether they are her own, something of them is shared with her, or she has looked for them. */
+export async function namesOfPatients(
+  context: WorkerContext,
+  ids: readonly string[],
+): Promise<Map<string, PersonView>> {
+  const own = await patientsByName(context, ids);
+  if (ids.every((id) => own.has(id))) return own;
+  const { client } = context.signedIn();
+  const [known, asked] = await Promise.all([knownPatients(context), askedPatients(client)]);
+  // What nobody keeps again is forgotten after a month.
+  if (asked.length > 0) keepView(client, ASKED, asked);
+  const found = searched.get(client) ?? [];
+  return new Map([...asked, ...found, ...known.map(({ id, person }) => [id, person] as const), ...own]);
+}

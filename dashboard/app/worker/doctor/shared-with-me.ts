@@ -1,0 +1,149 @@
+import { toHex } from '#crypto';
+import type { PhrClient, SharedOpening } from '#client/sdk';
+import { purposeOf } from '#client/clinical';
+import { idOf, institutionName, namesOf, profileOf } from '../directory.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { underShare } from '../sharing/share-reader.ts';
+import { stateOf } from '../sharing/given-shares.ts';
+import type { ShareState } from '../sharing/given-shares.ts';
+import type { PersonView } from '../record/patient-identity.ts';
+import { receivedShare, receivedShares } from '../sharing/received-shares.ts';
+import type { Received } from '../sharing/received-shares.ts';
+import { namesOfPatients } from './known-patients.ts';
+import { optionsOf } from '../rpc/call-options.ts';
+import { markShareSeen } from './new-shares.ts';
+
+/** What is shared with this doctor, with what its opened terms say. */
+export interface SharedGrant {
+  id: string;
+  patient: string;
+  /** Who the patient is, by whoever shares it; empty where that was not said. */
+  person: PersonView;
+  /** What the issuer wrote to go with it. */
+  message: string;
+  issuer: string;
+  issuerName: string;
+  issuerRole: string;
+  /** How else a doctor is reached; empty for a patient, whose application is nobody's. */
+  issuerContact: string;
+  home: string;
+  createdMs: number;
+  expiresAtMs: number;
+  state: ShareState;
+  threshold: number;
+  categories: string[];
+  /** Categories that have the same months, with these in order: what still holds comes along from further back. */
+  periods: { categories: string[]; months: string[] }[];
+  /** v3-ActReason, or what the issuer wrote. */
+  purpose: string;
+}
+
+/** How records were opened through the institutions, and what proves it. */
+export interface Openings {
+  count: number;
+  /** The patient's list has the lines up to this block. */
+  height: number;
+  receipts: { name: string; bytes: Uint8Array }[];
+  /** Institutions, by name. */
+  liars: string[];
+  refusals: string[];
+}
+
+export async function shared(context: WorkerContext): Promise<SharedGrant[]> {
+  const shares = await receivedShares(context.signedIn().client, optionsOf(context));
+  const lines = await Promise.all(shares.map((share) => shareLine(context, share)));
+  return lines.toSorted((a, b) => b.createdMs - a.createdMs);
+}
+
+export async function sharedGrant(context: WorkerContext, input: { grant: string }): Promise<SharedGrant> {
+  const { client } = context.signedIn();
+  const share = await receivedShare(client, idOf(input.grant), optionsOf(context));
+  await markShareSeen(client, share.parts);
+  return shareLine(context, share);
+}
+
+async function shareLine(
+  context: WorkerContext,
+  { grant, parts, terms, letter }: Received,
+): Promise<SharedGrant> {
+  const { client } = context.signedIn();
+  const options = optionsOf(context);
+  const [issuer, patient] = [toHex(grant.issuer), toHex(grant.patient)];
+  const [person, names] = await Promise.all([
+    client.people.find(grant.issuer, options),
+    namesOf(client, [issuer], options),
+  ]);
+  const profile = person?.role === 'doctor' ? await profileOf(client, person, options) : null;
+  const compartments = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
+  const said = { name: letter.patient, born: letter.born };
+  const known = said.name === '' ? await namesOfPatients(context, [patient]) : new Map<string, PersonView>();
+  return {
+    id: toHex(grant.id),
+    patient,
+    person: known.get(patient) ?? said,
+    message: letter.message,
+    issuer,
+    issuerName: names.get(issuer) ?? '',
+    issuerRole: person?.role ?? '',
+    issuerContact: profile?.contact ?? '',
+    home: person === undefined ? '' : institutionName(client, person.home),
+    createdMs: grant.timeMs,
+    expiresAtMs: grant.expiresAtMs,
+    state: stateOf(parts.find((part) => stateOf(part) === 'running') ?? grant),
+    threshold: grant.threshold,
+    categories: [...new Set(compartments.map(({ category }) => category))],
+    periods: periodsOf(compartments),
+    purpose: purposeOf(terms?.purpose ?? '')?.code ?? terms?.purpose ?? '',
+  };
+}
+
+function periodsOf(compartments: readonly { category: string; period: string }[]): SharedGrant['periods'] {
+  const each = [...Map.groupBy(compartments, ({ category }) => category)].map(([category, own]) => ({
+    category,
+    months: [...new Set(own.map(({ period }) => period))].toSorted(),
+  }));
+  return [...Map.groupBy(each, ({ months }) => months.join()).values()].map((same) => ({
+    categories: same.map(({ category }) => category),
+    months: same[0]?.months ?? [],
+  }));
+}
+
+/** Says what was opened under a share in this sign-in, and again after each opening, until the page is left. */
+export async function followOpened(context: WorkerContext, input: { grant: string }): Promise<Openings> {
+  const { client, share, options } = await underShare(context, input.grant);
+  const now = async (): Promise<Openings> => ({
+    height: (await client.head(options)).height,
+    count: share.opened.size,
+    receipts: share.openings.flatMap(({ receipts, accesses }) =>
+      receipts.map((bytes, i) => ({
+        name: `receipt-${toHex(accesses[i] ?? new Uint8Array()).slice(0, 16)}.json`,
+        bytes,
+      })),
+    ),
+    ...faultsIn(client, share.openings),
+  });
+  const { promise, reject } = Promise.withResolvers<never>();
+  const tell = (): void => void now().then(context.part, reject);
+  context.signal.throwIfAborted();
+  context.signal.addEventListener('abort', () => reject(context.signal.reason), { once: true });
+  share.watchers.add(tell);
+  tell();
+  return await promise.finally(() => share.watchers.delete(tell));
+}
+
+/** Who lied, and who did not take part. */
+export function faultsIn(
+  client: PhrClient,
+  openings: readonly {
+    liars: readonly { node: Uint8Array }[];
+    refusals: SharedOpening['refusals'];
+  }[],
+): Pick<Openings, 'liars' | 'refusals'> {
+  const named = (nodes: Uint8Array[]): string[] => [
+    ...new Set(nodes.map((id) => institutionName(client, id))),
+  ];
+  return {
+    liars: named(openings.flatMap(({ liars }) => liars.map(({ node }) => node))),
+    refusals: named(openings.flatMap(({ refusals }) => refusals.map(({ node }) => idOf(node)))),
+  };
+}

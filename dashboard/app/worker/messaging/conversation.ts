@@ -1,0 +1,180 @@
+import { equalBytes, toHex } from '#crypto';
+import { ClientError } from '#client/sdk';
+import type { OpenedRecord } from '#client/sdk';
+import {
+  encodeResource,
+  MESSAGE_LENGTH_MAX,
+  messageKeyword,
+  messageResource,
+  messageTextOf,
+  textOf,
+  wordsOf,
+} from '#client/clinical';
+import type { MessageParty } from '#client/clinical';
+import type { WorkerContext } from '../rpc/context.ts';
+import { idOf, namesOf } from '../directory.ts';
+import { requireInCharge } from '../record/doctor-access.ts';
+import { keepReadMarks, readMarks } from '../browser-store/read-marks.ts';
+import { selfOf, subjectOf } from '../record/chart-access.ts';
+import type { Self } from '../record/chart-access.ts';
+import { prepared, writtenOf } from '../record/write-records.ts';
+import type { Written } from '../record/write-records.ts';
+import { openAll } from '../record/find-and-open.ts';
+import { saveForm } from '../record/save-form.ts';
+import { personOrNothing } from '../record/patient-identity.ts';
+import { resourceIn } from '../record/resource-view.ts';
+import { isDoctor } from '../record/resolve-access.ts';
+import { messagesOf, RECENT_MS } from './unread.ts';
+
+export interface MessageView {
+  /** Of the record, hex. */
+  id: string;
+  /** Of the message itself, by which an answer names it. */
+  message: string;
+  /** By the key that signed it, whatever it says of its sender. */
+  isOwn: boolean;
+  text: string;
+  timeMs: number;
+}
+
+export interface ConversationView {
+  /** Of the other; empty when it is not known. */
+  name: string;
+  /** The doctor is in charge: both may write. */
+  isOpen: boolean;
+  /** The oldest first. */
+  messages: MessageView[];
+  /** Older ones that were found and not opened. */
+  left: number;
+  /** Everything up to it was found. */
+  height: number;
+}
+
+/** The record in which two people write to each other. */
+interface Place {
+  readonly self: Self;
+  readonly doctor: Uint8Array;
+  readonly isOpen: boolean;
+}
+
+/** @param person the other of the two, hex @throws ClientError `no-access` unless one of them is, or was, the other's doctor */
+async function placeOf(context: WorkerContext, person: string): Promise<Place> {
+  if (isDoctor(context)) {
+    const self = await requireInCharge(context, person);
+    return { self, doctor: self.client.keys.id, isOpen: true };
+  }
+  const self = selfOf(context);
+  const doctor = idOf(person);
+  const assignment = await self.client.care.assignment(self.patient, doctor, self.options);
+  if (assignment?.status !== 'active' && assignment?.status !== 'ended')
+    throw new ClientError('no-access', { what: 'not in charge' });
+  return { self, doctor, isOpen: assignment.status === 'active' };
+}
+
+export async function conversation(
+  context: WorkerContext,
+  { person, count }: { person: string; count: number },
+): Promise<ConversationView> {
+  const place = await placeOf(context, person);
+  const { self, doctor, isOpen } = place;
+  const { client, patient, options } = self;
+  const name = await nameOfOther(place);
+  const view = async (part: Parameters<typeof messagesOf>[2]): Promise<ConversationView> => {
+    const { hits, height } = await messagesOf(client, { patient, doctor }, part, options);
+    const records = await openAll(self, hits.slice(0, count));
+    const messages = records.toReversed().flatMap((record) => messageIn(self, record));
+    return { name, isOpen, messages, left: Math.max(0, hits.length - count), height };
+  };
+  // The newest of a long life are there before the rest was read.
+  context.part(await view({ sinceMs: Date.now() - RECENT_MS, isFirstLook: true }));
+  return await view({});
+}
+
+async function nameOfOther({ self, doctor }: Place): Promise<string> {
+  const { client, options } = self;
+  if (equalBytes(doctor, client.keys.id)) return (await personOrNothing(self)).name;
+  return (await namesOf(client, [toHex(doctor)], options)).get(toHex(doctor)) ?? '';
+}
+
+/** Nothing for what was withdrawn. */
+function messageIn({ client }: Self, record: OpenedRecord): MessageView[] {
+  const resource = resourceIn(record);
+  if (resource === undefined || resource['status'] === 'entered-in-error') return [];
+  return [
+    {
+      id: toHex(record.hit.recordId),
+      message: textOf(resource['id']) ?? '',
+      isOwn: equalBytes(record.hit.writer, client.keys.id),
+      text: messageTextOf(resource),
+      timeMs: record.hit.timeMs,
+    },
+  ];
+}
+
+export interface SendInput {
+  /** The other, hex. */
+  person: string;
+  text: string;
+  /** `MessageView.message` of the one that it answers; empty for none. */
+  answers: string;
+}
+
+/** A sealed record of the patient, as any other: all who look after her can open it. */
+export async function send(context: WorkerContext, input: SendInput): Promise<Written> {
+  const place = await placeOf(context, input.person);
+  const { self, doctor, isOpen } = place;
+  const text = input.text.trim();
+  if (text === '' || text.length > MESSAGE_LENGTH_MAX)
+    throw new ClientError('input-invalid', { what: 'message' });
+  if (!isOpen) throw new ClientError('no-access', { what: 'not in charge' });
+  const [from, to] = await partiesOf(place);
+  const make = () => {
+    const resource = messageResource({
+      id: crypto.randomUUID(),
+      subject: subjectOf(self),
+      from,
+      to,
+      sent: new Date().toISOString(),
+      text,
+      ...(input.answers === '' ? {} : { answers: input.answers }),
+    });
+    const words = [messageKeyword(toHex(doctor)), ...wordsOf(text)];
+    const month = resource.sent.slice(0, 7);
+    return [prepared(self, { bytes: encodeResource(resource), resource, month, words })];
+  };
+  const form = { patient: self.patient, input: { doctor: toHex(doctor), text, answers: input.answers } };
+  const [written] = await saveForm(self.client, form, make, self.options);
+  return writtenOf(self, written);
+}
+
+/** Who writes, and to whom. */
+async function partiesOf(place: Place): Promise<[MessageParty, MessageParty]> {
+  const { client, patient, options } = place.self;
+  const me = toHex(client.keys.id);
+  const own = (await namesOf(client, [me], options)).get(me) ?? '';
+  const other = await nameOfOther(place);
+  const isPatient = equalBytes(patient, client.keys.id);
+  const party = (id: Uint8Array, type: MessageParty['type'], isOwn: boolean): MessageParty => ({
+    id: toHex(id),
+    type,
+    name: isOwn ? own : other,
+  });
+  const [hers, theirs] = [
+    party(patient, 'Patient', isPatient),
+    party(place.doctor, 'Practitioner', !isPatient),
+  ];
+  return isPatient ? [hers, theirs] : [theirs, hers];
+}
+
+/** What was on the screen is read. */
+export async function markRead(
+  context: WorkerContext,
+  { person, height }: { person: string; height: number },
+): Promise<void> {
+  const { client } = context.signedIn();
+  const mark = (await readMarks(client)).get(person);
+  if (mark !== undefined && mark.height >= height) return;
+  // It is counted anew: something may have come since.
+  const newestMs = mark?.newestMs ?? null;
+  await keepReadMarks(client, new Map([[person, { height, records: -1, unread: 0, newestMs }]]));
+}

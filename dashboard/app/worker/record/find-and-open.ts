@@ -1,0 +1,116 @@
+import { equalBytes, toHex } from '#crypto';
+import type { Hit, OpenedRecord, PhrClient, SearchResult } from '#client/sdk';
+import { ClientError } from '#client/sdk';
+import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
+import type { Self } from './chart-access.ts';
+import { proofOf } from './proof.ts';
+import type { ProofView } from './proof.ts';
+import { idOf } from '../directory.ts';
+
+export interface ChartInit {
+  categories?: readonly string[];
+  /** Without them: a whole life. */
+  months?: readonly string[];
+  /** All must match. */
+  keywords?: readonly string[];
+  /** One is enough. */
+  anyOf?: readonly string[];
+  /** Nothing of devices that stream. */
+  isByPeople?: boolean;
+  /** Only what was anchored from then on. */
+  sinceMs?: number;
+  /** See `SearchInit`. */
+  isFirstLook?: boolean;
+}
+
+export type Found = Pick<SearchResult, 'hits' | 'height' | 'complete' | 'gap' | 'matched'>;
+
+/** Opened once in the life of a sign-in: a record never changes, and the keys go with the worker. */
+const opened = new WeakMap<PhrClient, Map<string, OpenedRecord>>();
+
+export function openedOf({ client, share }: Self): Map<string, OpenedRecord> {
+  if (share !== undefined) return share.opened;
+  const mine = opened.get(client) ?? new Map<string, OpenedRecord>();
+  opened.set(client, mine);
+  return mine;
+}
+
+/** The last `count` months, this one included, and what has no month. */
+export function recentMonths(count: number, nowMs: number): string[] {
+  const month = (date: Date): string => date.toISOString().slice(0, 7);
+  const now = new Date(nowMs);
+  const first = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - count + 1, 1));
+  // A month ahead: it is already there east of Greenwich.
+  const last = new Date(nowMs + 14 * 3_600_000);
+  return [...monthsBetween(month(first), month(last)), PERIOD_ALL];
+}
+
+/** Finds with proofs, and opens what is new. */
+export async function recordsOf(
+  self: Self,
+  init: ChartInit,
+): Promise<{ records: OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
+  const found = await hitsOf(self, init);
+  const records = await openAll(self, found.hits);
+  return { records, proof: await proofOf(self.client, found, self.options), isComplete: found.complete };
+}
+
+/** Opens what was not opened before; what was is reported again once its audit line is an hour old. */
+export async function openAll(self: Self, hits: readonly Hit[]): Promise<OpenedRecord[]> {
+  const { client, share, options } = self;
+  const cache = openedOf(self);
+  const fresh = hits.filter(({ recordId }) => !cache.has(toHex(recordId)));
+  if (share !== undefined) await share.open(fresh, options);
+  else {
+    const cached = hits.filter(({ recordId }) => cache.has(toHex(recordId)));
+    const [records] = await Promise.all([
+      client.records.openAll(fresh, options),
+      client.records.reopened(cached, options),
+    ]);
+    for (const record of records) cache.set(toHex(record.hit.recordId), record);
+  }
+  return hits.flatMap((hit) => {
+    const known = cache.get(toHex(hit.recordId));
+    if (known === undefined) return [];
+    // The hit is of now: a newer version may have come since the record was opened.
+    const record = { ...known, hit };
+    cache.set(toHex(hit.recordId), record);
+    return [record];
+  });
+}
+
+/** Finds with proofs, and opens nothing. */
+export async function hitsOf({ client, patient, share, options }: Self, init: ChartInit): Promise<Found> {
+  const { keywords = ['*'], categories = CATEGORIES } = init;
+  try {
+    return await (share?.search({ ...init, keywords }, options) ??
+      client.records.search({ ...init, patient, categories, keywords }, options));
+  } catch (error) {
+    if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
+    // The page of a share says what it covers, but must still learn whether the share is outdated.
+    if (share !== undefined)
+      return { ...(await share.search({ keywords: ['*'], isByPeople: true }, options)), hits: [] };
+    // Anybody else lacks the keys, and knows nothing of what is there.
+    const { height } = await client.head(options);
+    return { hits: [], height, matched: 'device', complete: false, gap: 'keys-missing' };
+  }
+}
+
+/** One record of the patient, opened; from this sign-in's memory when it was opened before. */
+export async function recordById(self: Self, id: string): Promise<OpenedRecord> {
+  const known = openedOf(self).get(id);
+  // The cache holds every patient of this sign-in, and the reader's right was checked for this one only.
+  if (known !== undefined && equalBytes(known.hit.patient, self.patient)) {
+    if (self.share === undefined) await self.client.records.reopened([known.hit], self.options);
+    return known;
+  }
+  idOf(id);
+  // Which compartment it lies in is not on the ledger: it is found among all.
+  const { hits } = await hitsOf(self, {});
+  const [opened] = await openAll(
+    self,
+    hits.filter(({ recordId }) => toHex(recordId) === id),
+  );
+  if (opened === undefined) throw new ClientError('not-found', { what: 'record' });
+  return opened;
+}

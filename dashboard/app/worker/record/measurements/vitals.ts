@@ -1,0 +1,69 @@
+import { toHex } from '#crypto';
+import type { OpenedRecord } from '#client/sdk';
+import { BLOOD_PRESSURE_PANEL, newestOf, newestPhrase, seriesOf, SYSTOLIC } from '#client/clinical';
+import type { Flag, NewestValue, Phrase, Series } from '#client/clinical';
+import { recentMonths, recordsOf } from '../find-and-open.ts';
+import { groundFor } from '../key-information.ts';
+import { resourceIn } from '../resource-view.ts';
+import type { Self } from '../chart-access.ts';
+
+/** The newest value of one sign, or of both parts of one blood pressure. */
+export interface VitalView {
+  /** LOINC; of the panel for a pressure. */
+  code: string;
+  /** With its unit. */
+  value: Phrase;
+  timeMs: number;
+  /** Typed in by somebody, or measured by a device. */
+  origin: 'sensed' | 'entered';
+  flags: readonly Flag[];
+  /** Later readings that nobody believes. */
+  doubted: number;
+  usual: [number, number];
+  /** A few values before it, oldest first, for the small line. */
+  recent: { timesMs: number[]; values: number[] };
+}
+
+export const VITAL_CATEGORIES = ['vital-signs', 'laboratory', 'device', 'other'];
+const RECENT_MAX = 240;
+
+export const vitalsIn = (all: readonly Series[]): VitalView[] =>
+  newestOf(all, Date.now()).map((newest) => vitalOf(newest, all));
+
+/** `months`: how far back; 0 for a whole life. */
+export async function seriesOfSelf(self: Self, months: number) {
+  const newestMs = self.share?.newestMs ?? Date.now();
+  const span = months === 0 ? {} : { months: recentMonths(Math.max(1, Math.trunc(months)), newestMs) };
+  const { records, proof, isComplete } = await recordsOf(self, { categories: VITAL_CATEGORIES, ...span });
+  const ground = await groundFor(self, records);
+  return { series: seriesOf(records.map(seriesRecord), ground), proof, isComplete };
+}
+
+export const seriesRecord = (record: OpenedRecord) => ({
+  recordId: toHex(record.hit.recordId),
+  writer: toHex(record.hit.writer),
+  isAmended: record.hit.amendedBy !== null,
+  resource: resourceIn(record),
+});
+
+function vitalOf(newest: NewestValue, all: readonly Series[]): VitalView {
+  const { code, readings, timeMs, outside, doubted } = newest;
+  const first = readings.find((one) => one !== undefined);
+  const own = all.find(
+    ({ sign }) => sign.code === (code === BLOOD_PRESSURE_PANEL.code ? SYSTOLIC.code : code),
+  );
+  const recent = (own?.readings ?? []).filter(({ flags }) => flags.length === 0).slice(-RECENT_MAX);
+  return {
+    code,
+    value: newestPhrase(newest),
+    timeMs,
+    origin: first?.origin ?? 'entered',
+    flags: outside,
+    doubted,
+    usual: [own?.sign.usual[0] ?? 0, own?.sign.usual[1] ?? 0],
+    recent: {
+      timesMs: recent.map((one) => one.timeMs),
+      values: recent.map(({ value }) => value),
+    },
+  };
+}

@@ -1,0 +1,45 @@
+import type { OpenedRecord } from '#client/sdk';
+import { at, isObject, objectsOf, recordContextOf, textOf } from '#client/clinical';
+import type { Resource } from '#client/clinical';
+import { holdsIn } from './key-information.ts';
+import type { HoldsView } from './key-information.ts';
+import { resourceIn, viewOf } from './resource-view.ts';
+import type { ReadView } from './resource-view.ts';
+
+/** A patient summary as a page shows it: the key information as of its day, and whatever else its writer put in. */
+export interface SummaryView extends Omit<HoldsView, 'proof'> {
+  /** When it was written; null when it does not say. */
+  asOfMs: number | null;
+  others: ReadView[];
+}
+
+/** Of the document itself, and what its entries only refer to. */
+const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practitioner', 'PractitionerRole'];
+
+/** The summary in a FHIR document; undefined for any other record. */
+export function summaryIn(record: OpenedRecord): SummaryView | undefined {
+  const document = resourceIn(record);
+  const entries = objectsOf(document?.['entry']).flatMap(({ fullUrl, resource }) =>
+    isObject(resource) && typeof resource['resourceType'] === 'string'
+      ? [{ url: textOf(fullUrl) ?? '', resource: resource as Resource }]
+      : [],
+  );
+  const composition = entries.find(({ resource }) => resource.resourceType === 'Composition')?.resource;
+  if (document?.resourceType !== 'Bundle' || composition === undefined) return undefined;
+  const urls = new Map(entries.map(({ url, resource }) => [url, resource]));
+  const known = urls.get(textOf(at(composition, 'subject', 'reference')) ?? '');
+  const ground = recordContextOf(
+    entries.map(({ resource }) => resource),
+    { nowMs: Date.now(), urls, ...(known === undefined ? {} : { known }) },
+  );
+  const asOfMs = Date.parse(textOf(composition['date']) ?? '');
+  const { held, ...holds } = holdsIn(ground, [], null);
+  return {
+    ...holds,
+    asOfMs: Number.isNaN(asOfMs) ? null : asOfMs,
+    others: entries
+      .filter(({ resource }) => !held.has(resource) && !FRAME.includes(resource.resourceType))
+      .map(({ resource }) => viewOf(resource, ground))
+      .filter(({ struck }) => struck === null),
+  };
+}

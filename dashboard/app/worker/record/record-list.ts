@@ -1,0 +1,224 @@
+import { toHex } from '#crypto';
+import type { Hit, OpenedRecord, PhrClient } from '#client/sdk';
+import {
+  BLOOD_PRESSURE_PANEL,
+  LOINC,
+  PERIOD_ALL,
+  at,
+  measuredSignOf,
+  objectsOf,
+  textOf,
+} from '#client/clinical';
+import type { RecordContext, Resource } from '#client/clinical';
+import { namesOf } from '../directory.ts';
+import type { Self } from './chart-access.ts';
+import { hitsOf, openAll, openedOf } from './find-and-open.ts';
+import { groundFor, holdsFor } from './key-information.ts';
+import { proofOf } from './proof.ts';
+import type { ProofView } from './proof.ts';
+import { resourceIn, viewOf } from './resource-view.ts';
+import { meantAmong, searchFor } from './search.ts';
+import type { Similar } from './search.ts';
+import { resultViews } from './measurements/lab-results.ts';
+import type { ResultView } from './measurements/lab-results.ts';
+import type { ReadView } from './resource-view.ts';
+import { wholeDays, withoutBegunDay } from './day-paging.ts';
+
+/** One record as a list shows it. Ids are hex, times Unix milliseconds. */
+export interface RecordLine {
+  id: string;
+  header: string;
+  writer: string;
+  /** Empty when the reader may not know it. */
+  writerName: string;
+  isOwn: boolean;
+  isByPatient: boolean;
+  height: number;
+  anchoredMs: number;
+  category: string;
+  /** `2026-11` or `all`. */
+  period: string;
+  mediaType: string;
+  /** Null when it is no FHIR resource. */
+  read: ReadView | null;
+  /** Of a row of measured values: the LOINC code under which its curve is, and how many there are. */
+  row: { code: string; readings: number } | null;
+}
+
+export interface Chart {
+  /** Newest first. */
+  lines: RecordLine[];
+  /** In a list of nothing but laboratory results: the newest of each test. */
+  results: ResultView[];
+  /** Records of this list that are being opened. */
+  coming: number;
+  /** Older records that were found and are not among these lines. */
+  left: number;
+  proof: ProofView;
+  /** Nothing was left out of what was found. */
+  isComplete: boolean;
+  /** The words were looked for by questions to the institution, which saw what matches. */
+  wasAsked: boolean;
+  /** Null unless a word stands nowhere as it was typed. */
+  similar: Similar | null;
+}
+
+/** What to list of a whole life. */
+export interface ListInput {
+  categories?: readonly string[];
+  keywords?: readonly string[];
+  /** How many records to open at least; what is older waits until somebody asks for it. */
+  count: number;
+}
+
+const COUNT_MAX = 100_000;
+/** A month is opened whole, since only then its newest lines are known; of one with thousands not all are shown at once. */
+const SHOWN_MIN = 200;
+
+/**
+ * Finds everything with proofs, opens the newest months, and reads them.
+ * @param onPart gets the list as it grows: nobody waits for the last record to read the first
+ */
+export async function chartOf(
+  self: Self,
+  { categories = [], keywords = [], count }: ListInput,
+  onPart?: (chart: Chart) => void,
+): Promise<Chart> {
+  const { client, options } = self;
+  const init = categories.length === 0 ? {} : { categories };
+  const { similar, ...found } =
+    keywords.length === 0
+      ? { ...(await hitsOf(self, init)), similar: null }
+      : await searchFor(self, init, keywords);
+  const wanted = Math.min(COUNT_MAX, Math.max(1, Math.trunc(count)));
+  // Who looks for a day must find all of it.
+  const thinned = keywords.length === 0 ? await self.share?.thinned(found.hits, wanted, options) : undefined;
+  const hits = newestMonths(thinned ?? found.hits, wanted);
+  const taken = new Set(thinned ?? found.hits);
+  const devices = new Set(found.hits.filter((hit) => !taken.has(hit)).map(({ writer }) => toHex(writer)));
+  const frame = {
+    similar,
+    left: found.hits.length - hits.length,
+    proof: await proofOf(client, found, options),
+    isComplete: found.complete,
+    wasAsked: keywords.length > 0 && found.matched === 'questions',
+  };
+  const isLaboratory = categories.length === 1 && categories[0] === 'laboratory';
+  const listOf = async (): Promise<Pick<Chart, 'lines' | 'results' | 'left'>> => {
+    const ground = await groundFor(self, records);
+    const all = await linesOf(self, records, ground);
+    const lines = wholeDays(withoutBegunDay(all, devices), Math.max(wanted, SHOWN_MIN));
+    return {
+      lines,
+      left: frame.left + all.length - lines.length,
+      results: isLaboratory ? resultViews(records, ground) : [],
+    };
+  };
+  const records: OpenedRecord[] = [];
+  const parts = partsOf(hits, openedOf(self));
+  let coming = hits.length;
+  for (const part of parts) {
+    // Lines are read with the key information: it comes behind the first of them, and before the rest.
+    if (part === parts[1]) await holdsFor(self);
+    coming -= part.length;
+    records.push(...(await openMeant(self, part, keywords)));
+    if (coming > 0 && onPart !== undefined) onPart({ ...frame, ...(await listOf()), coming });
+  }
+  if (parts.length === 1) await holdsFor(self);
+  return { ...frame, ...(await listOf()), coming };
+}
+
+/** Opens hits, and leaves out those that a search for a range or a day found beside it. */
+export async function openMeant(
+  self: Self,
+  hits: readonly Hit[],
+  keywords: readonly string[],
+): Promise<OpenedRecord[]> {
+  const opened = await openAll(self, hits);
+  return keywords.length === 0 ? opened : meantAmong(opened, keywords);
+}
+
+/** Opened one after the other: a few that are there at once, then as many as one line on the ledger names. */
+const FIRST_PART = 12;
+const PART = 64;
+
+/** What was opened before takes no time, and counts for nothing here. */
+function partsOf(hits: readonly Hit[], opened: ReadonlyMap<string, unknown>): Hit[][] {
+  const parts: Hit[][] = [[]];
+  let fresh = 0;
+  for (const hit of hits) {
+    if (fresh === (parts.length === 1 ? FIRST_PART : PART)) {
+      parts.push([]);
+      fresh = 0;
+    }
+    parts.at(-1)?.push(hit);
+    if (!opened.has(toHex(hit.recordId))) fresh += 1;
+  }
+  return parts;
+}
+
+/** Whole months, the newest first, until there are enough; what has no month is always among them. */
+function newestMonths(hits: readonly Hit[], count: number): Hit[] {
+  const newestFirst = hits.toSorted((a, b) => b.height - a.height || b.sequence - a.sequence);
+  const byMonth = Map.groupBy(newestFirst, ({ compartment }) => compartment.period);
+  const months = [...byMonth.keys()]
+    .filter((month) => month !== PERIOD_ALL)
+    .toSorted()
+    .toReversed();
+  const dated: Hit[] = [];
+  for (const month of months) if (dated.length < count) dated.push(...(byMonth.get(month) ?? []));
+  return [...dated, ...(byMonth.get(PERIOD_ALL) ?? [])];
+}
+
+/** Records as lines, the newest first; what names no time comes last. */
+export async function linesOf(
+  { client, options }: Self,
+  records: readonly OpenedRecord[],
+  ground: RecordContext,
+): Promise<RecordLine[]> {
+  const writers = records.map(({ hit }) => toHex(hit.writer));
+  const names = await namesOf(client, writers, options);
+  const lines = records.map((record) => lineOf(client, { record, ground, names }));
+  const whenOf = ({ read }: RecordLine): number => Date.parse(read?.written ?? '') || 0;
+  return lines.toSorted((a, b) => whenOf(b) - whenOf(a) || b.height - a.height);
+}
+
+function lineOf(
+  client: PhrClient,
+  { record, ground, names }: { record: OpenedRecord; ground: RecordContext; names: Map<string, string> },
+): RecordLine {
+  const { hit, mediaType } = record;
+  const resource = resourceIn(record);
+  const writer = toHex(hit.writer);
+  return {
+    id: toHex(hit.recordId),
+    header: hit.header.toString(),
+    writer,
+    writerName: names.get(writer) ?? '',
+    isOwn: writer === toHex(client.keys.id),
+    isByPatient: writer === toHex(hit.patient),
+    height: hit.height,
+    anchoredMs: hit.timeMs,
+    category: hit.compartment.category,
+    period: hit.compartment.period,
+    mediaType,
+    read: resource === undefined ? null : viewOf(resource, ground, hit.amendedBy !== null),
+    row: resource === undefined ? null : rowOf(resource),
+  };
+}
+
+/** What devices measure by the minute is no line of a list: it has a curve. */
+function rowOf(resource: Resource): RecordLine['row'] {
+  const parts = [resource, ...objectsOf(resource['component'])];
+  const readings = Math.max(...parts.map(samplesOf));
+  if (readings === 0) return null;
+  const codes = objectsOf(at(resource, 'code', 'coding'))
+    .filter(({ system }) => system === LOINC)
+    .flatMap(({ code }) => textOf(code) ?? []);
+  const code = codes.find((one) => one === BLOOD_PRESSURE_PANEL.code || measuredSignOf(one) !== undefined);
+  return code === undefined ? null : { code, readings };
+}
+
+const samplesOf = (part: object): number =>
+  (textOf(at(part, 'valueSampledData', 'data')) ?? '').split(' ').filter((one) => one !== 'E' && one !== '')
+    .length;

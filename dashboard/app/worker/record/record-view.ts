@@ -1,0 +1,181 @@
+import type { JsonObject } from '#client/clinical';
+import { decodeRecordHeader, toHex } from '#crypto';
+import type { OpenedRecord } from '#client/sdk';
+import { PERIOD_ALL, objectsOf, textOf } from '#client/clinical';
+import { institutionsOf } from '../institutions.ts';
+import { recordsOf } from './find-and-open.ts';
+import { fileOf } from './stored-file.ts';
+import type { FileView } from './stored-file.ts';
+import { groundFor, holdsFor } from './key-information.ts';
+import type { BannerView } from './key-information.ts';
+import { parseJson } from './json.ts';
+import { proofAt } from './proof.ts';
+import { summaryIn } from './patient-summary.ts';
+import type { SummaryView } from './patient-summary.ts';
+import type { ProofView } from './proof.ts';
+import { resourceIn, viewOf } from './resource-view.ts';
+import type { ReadView } from './resource-view.ts';
+import { attachmentIn, isShown, shownText } from './safe-content.ts';
+import type { Attachment } from './safe-content.ts';
+import { institutionName, namesOf } from '../directory.ts';
+import type { Self } from './chart-access.ts';
+
+/** A record in full, as the page may show it. */
+export interface RecordView {
+  id: string;
+  header: string;
+  banner: BannerView;
+  /** Null when it is no FHIR resource. */
+  read: ReadView | null;
+  writer: string;
+  writerName: string;
+  /** Empty for somebody unknown. */
+  writerRole: string;
+  isOwn: boolean;
+  height: number;
+  anchoredMs: number;
+  category: string;
+  period: string;
+  mediaType: string;
+  bytes: number;
+  /** The newer version of it, if there is one. */
+  amendedBy: string;
+  /** Indented, without the narrative: its markup was made by somebody else. Null when it is no JSON. */
+  json: string | null;
+  /** What stands in it when it is a patient summary; else null. */
+  summary: SummaryView | null;
+  /** Its files, as far as they can be shown. */
+  attachments: Attachment[];
+  /** A file too large to be shown, which can be saved. */
+  file: FileView | null;
+  proof: ProofView;
+}
+
+/** What lies at the nodes of this record, and nothing else. */
+export interface NodeView {
+  header: string;
+  headerBytes: number;
+  headerHex: string;
+  body: string;
+  bodyBytes: number;
+  /** The beginning of what is stored. */
+  cipherHex: string;
+  slots: number;
+  sequence: number;
+  writer: string;
+  patient: string;
+  proof: ProofView;
+  blockHash: string;
+  stateRoot: string;
+  signers: string[];
+  anchoredHeight: number;
+}
+
+/** A record that was opened, by its owner, a doctor in charge or a delegate. */
+export async function recordView(self: Self, opened: OpenedRecord): Promise<RecordView> {
+  const { hit, mediaType, resource } = opened;
+  const json = mediaType.includes('json') ? parseJson(resource) : undefined;
+  const writer = toHex(hit.writer);
+  const resourceHere = resourceIn(opened);
+  const [author, names, proof, { banner }, attachments] = await Promise.all([
+    self.client.people.find(hit.writer, self.options),
+    namesOf(self.client, [writer], self.options),
+    proofAt(self.client, hit.height, self.options),
+    holdsFor(self),
+    attachmentsOf(self, opened),
+  ]);
+  const ground = await groundFor(self, [opened]);
+  const isSummary = resourceHere?.resourceType === 'Bundle';
+  const summary = isSummary ? summaryIn(opened) : undefined;
+  return {
+    id: toHex(hit.recordId),
+    header: hit.header.toString(),
+    banner,
+    read: resourceHere === undefined ? null : viewOf(resourceHere, ground, hit.amendedBy !== null),
+    writer,
+    writerName: names.get(writer) || (writer === toHex(hit.patient) ? banner.name : ''),
+    writerRole: author?.role ?? '',
+    isOwn: writer === toHex(self.client.keys.id),
+    height: hit.height,
+    anchoredMs: hit.timeMs,
+    category: hit.compartment.category,
+    period: hit.compartment.period,
+    mediaType,
+    bytes: resource.length,
+    amendedBy: hit.amendedBy === null ? '' : toHex(hit.amendedBy),
+    json: json === undefined ? null : shownText(json),
+    summary: summary ?? null,
+    attachments,
+    file:
+      json === undefined
+        ? null
+        : fileOf(json, {
+            category: hit.compartment.category,
+            month: hit.compartment.period,
+            patient: toHex(hit.patient),
+            grant: self.share?.grantOf(hit) ?? '',
+          }),
+    proof,
+  };
+}
+
+/** Where each type of FHIR has files. */
+const FILES: readonly (readonly [member: string, inner?: string])[] = [
+  ['content', 'attachment'],
+  ['content'],
+  ['presentedForm'],
+  ['photo'],
+];
+
+async function attachmentsOf(self: Self, opened: OpenedRecord): Promise<Attachment[]> {
+  const { mediaType, resource } = opened;
+  const json = resourceIn(opened);
+  if (json === undefined) return isShown(mediaType) ? [{ mediaType, title: '', bytes: resource }] : [];
+  if (json.resourceType === 'Binary') return binaryOf(json, '');
+  const files = FILES.flatMap(([member, inner]) =>
+    objectsOf(json[member]).flatMap((one) => objectsOf(inner === undefined ? one : one[inner])),
+  ).filter((one) => one['data'] !== undefined || one['url'] !== undefined);
+  return (await Promise.all(files.map((file) => attached(self, opened, file)))).flat();
+}
+
+/** Inline, or in a Binary: of the same month where we wrote it, of none where it was imported, for it has no date. */
+async function attached(self: Self, { hit }: OpenedRecord, file: JsonObject): Promise<Attachment[]> {
+  const title = textOf(file['title'])?.trim() ?? '';
+  const inline = textOf(file['data']);
+  if (inline !== undefined) return [attachmentIn(textOf(file['contentType']), inline, title) ?? []].flat();
+  const name = textOf(file['url'])?.split('/').at(-1);
+  if (name === undefined || name.startsWith('urn:')) return [];
+  const { category, period } = hit.compartment;
+  const months = [...new Set([period, PERIOD_ALL])];
+  const { records } = await recordsOf(self, { categories: [category], months, keywords: ['type:Binary'] });
+  const binary = records.map((each) => resourceIn(each)).find((each) => each?.['id'] === name);
+  return binary === undefined ? [] : binaryOf(binary, title);
+}
+
+const binaryOf = (json: JsonObject, title: string): Attachment[] =>
+  [attachmentIn(textOf(json['contentType']), textOf(json['data']) ?? '', title) ?? []].flat();
+
+/** What the nodes have of a record: they see no more than this, whoever asks. */
+export async function nodeViewOf({ client, options }: Self, { hit }: OpenedRecord): Promise<NodeView> {
+  const headerBytes = await client.get(hit.header, options);
+  const header = decodeRecordHeader(headerBytes);
+  const body = await client.get(header.bodyCid, options);
+  const block = await client.chain.block(hit.height, options);
+  return {
+    header: hit.header.toString(),
+    headerBytes: headerBytes.length,
+    headerHex: toHex(headerBytes.subarray(0, 256)),
+    body: header.bodyCid.toString(),
+    bodyBytes: header.bodyLength,
+    cipherHex: toHex(body.subarray(0, 512)),
+    slots: header.slots.length,
+    sequence: header.sequence,
+    writer: toHex(header.writer),
+    patient: toHex(header.patient),
+    proof: { height: hit.height, signers: block.signers.length, total: institutionsOf(client).length },
+    blockHash: toHex(block.hash),
+    stateRoot: toHex(block.header.stateRoot),
+    signers: block.signers.map((id) => institutionName(client, id)),
+    anchoredHeight: hit.height,
+  };
+}

@@ -1,0 +1,80 @@
+import type { OpenedRecord } from '#client/sdk';
+import {
+  headPhrase,
+  isObject,
+  parseWritten,
+  performerOf,
+  readingOf,
+  recordContextOf,
+  timePhrase,
+  valuePhrase,
+} from '#client/clinical';
+import type { Flag, Phrase, ReadPart, RecordContext, Resource } from '#client/clinical';
+
+/** A resource as a page prints it: phrases become text there, in the language of the page. */
+export interface ReadView {
+  /** FHIR type. */
+  type: string;
+  head: Phrase;
+  value: Phrase;
+  parts: readonly ReadPart[];
+  flags: readonly Flag[];
+  time: Phrase;
+  /** The date as it was written, as precise as that; empty when it does not say. */
+  written: string;
+  /** The laboratory or the doctor that it names as its source; '' when it names none. */
+  by: Phrase;
+  /** Why it counts for nothing: entered in error, or replaced; null when it counts. */
+  struck: Phrase | null;
+  /** It does not or did not take place. */
+  isOff: boolean;
+}
+
+const parsed = new WeakMap<Uint8Array, Resource | null>();
+
+/** The FHIR resource in a record, with its numbers as they were written; undefined when it is none. */
+export function resourceIn({ mediaType, resource }: OpenedRecord): Resource | undefined {
+  const known = parsed.get(resource);
+  if (known !== undefined) return known ?? undefined;
+  const found = mediaType.includes('json') ? parse(resource) : undefined;
+  parsed.set(resource, found ?? null);
+  return found;
+}
+
+function parse(bytes: Uint8Array): Resource | undefined {
+  try {
+    const value = parseWritten(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+    return isObject(value) && typeof value['resourceType'] === 'string' ? (value as Resource) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** What stands around a resource when it is read: the newest versions of everything that was opened with it. */
+export function groundOf(records: readonly OpenedRecord[], known: Resource | undefined): RecordContext {
+  const current = records.filter(({ hit }) => hit.amendedBy === null);
+  const byHeight = current.toSorted((a, b) => a.hit.height - b.hit.height || a.hit.sequence - b.hit.sequence);
+  return recordContextOf(
+    byHeight.flatMap((record) => resourceIn(record) ?? []),
+    { nowMs: Date.now(), ...(known === undefined ? {} : { known }) },
+  );
+}
+
+/** `isAmended`: its writer or somebody else put a newer version in its place. */
+export function viewOf(resource: Resource, ground: RecordContext, isAmended = false): ReadView {
+  const reading = readingOf(resource, ground);
+  const isVoid = reading.standing === 'void' || isAmended;
+  const [why = { word: 'older-version' } as const] = reading.standing === 'void' ? reading.labels : [];
+  return {
+    type: reading.type,
+    head: headPhrase(isVoid ? { ...reading, labels: [] } : reading),
+    value: valuePhrase({ ...reading, flags: [], parts: [] }),
+    parts: isVoid ? [] : reading.parts,
+    flags: isVoid ? [] : reading.flags,
+    time: timePhrase(reading.time),
+    written: reading.time?.start ?? reading.time?.end ?? '',
+    by: performerOf(resource, ground),
+    struck: isVoid ? why : null,
+    isOff: reading.standing === 'not-done',
+  };
+}

@@ -1,0 +1,61 @@
+import type { JsonObject } from '#client/clinical';
+
+/** A file out of a record, with a type from our own list. */
+export interface Attachment {
+  mediaType: string;
+  title: string;
+  bytes: Uint8Array;
+}
+
+/** Types that show themselves and run nothing: no HTML, no SVG, no XML. */
+const SHOWN_TYPES = new Set([
+  'application/pdf',
+  'image/png',
+  'image/jpeg',
+  'image/gif',
+  'image/webp',
+  'text/plain',
+]);
+/** Longer rows of base64 are bytes for a machine, not something to read. */
+const DATA_SHOWN_MAX = 200;
+
+export const isShown = (mediaType: string): boolean => SHOWN_TYPES.has(mediaType);
+
+/** A resource as indented text, without narratives, whose markup somebody else made, and without long base64. */
+export function shownText(resource: JsonObject): string {
+  const replace = (member: string, value: unknown): unknown => {
+    if (member === 'div') return undefined;
+    const isLong = member === 'data' && typeof value === 'string' && value.length > DATA_SHOWN_MAX;
+    return isLong ? `${value.slice(0, 40)}…` : value;
+  };
+  return JSON.stringify(resource, replace, 2);
+}
+
+/** The file in base64, text in UTF-8; null when its type is none of ours or it is not base64. */
+export function attachmentIn(
+  contentType: string | undefined,
+  base64: string,
+  title: string,
+): Attachment | null {
+  const [type = '', ...parameters] = (contentType ?? '').split(';').map((part) => part.trim().toLowerCase());
+  if (!isShown(type)) return null;
+  try {
+    const bytes = Uint8Array.from(atob(base64), (char) => char.codePointAt(0) ?? 0);
+    const charset = parameters
+      .find((one) => one.startsWith('charset='))
+      ?.slice(8)
+      .replaceAll('"', '');
+    return { mediaType: type, title, bytes: type === 'text/plain' ? inUtf8(bytes, charset) : bytes };
+  } catch {
+    return null;
+  }
+}
+
+function inUtf8(bytes: Uint8Array, charset = 'utf-8'): Uint8Array {
+  try {
+    return new TextEncoder().encode(new TextDecoder(charset).decode(bytes));
+  } catch {
+    // A character set that no browser knows.
+    return bytes;
+  }
+}

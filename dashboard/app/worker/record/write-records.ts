@@ -1,0 +1,136 @@
+import { toHex } from '#crypto';
+import type { UploadedRecord, UploadRecord } from '#client/sdk';
+import { ClientError } from '#client/sdk';
+import {
+  attach,
+  categoryOf,
+  clinicalMonthOf,
+  encodeResource,
+  KEYWORDS_MAX,
+  keywordsOf,
+  measure,
+  measureBloodPressure,
+  measuredSignOf,
+} from '#client/clinical';
+import { institutionsOf } from '../institutions.ts';
+import { saveForm } from './save-form.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { selfOf, subjectOf } from './chart-access.ts';
+import type { Self } from './chart-access.ts';
+
+/** What became of something that was written. */
+export interface Written {
+  id: string;
+  height: number;
+  /** Institutions that signed that they hold it, of how many; null when it was there before. */
+  holders: number | null;
+  institutions: number;
+}
+
+export interface ReadingInput {
+  /** LOINC; `85354-9` takes both pressures. */
+  code: string;
+  value: number;
+  /** Diastolic pressure. */
+  second?: number;
+  unit?: string;
+  /** With zone. */
+  effective: string;
+}
+
+export async function addReading(context: WorkerContext, input: ReadingInput): Promise<Written> {
+  const self = selfOf(context);
+  const make = (): UploadRecord[] => {
+    const resource = readingOf(self, input);
+    return [prepared(self, { bytes: encodeResource(resource), resource })];
+  };
+  const [written] = await saveForm(self.client, { patient: self.patient, input }, make, self.options);
+  return writtenOf(self, written);
+}
+
+function readingOf(self: Self, input: ReadingInput) {
+  const subject = subjectOf(self);
+  const id = crypto.randomUUID();
+  const init = { id, subject, effective: input.effective, performer: subject };
+  if (input.code === '85354-9')
+    return measureBloodPressure({ value: input.value }, { value: input.second ?? Number.NaN }, init);
+  const sign = measuredSignOf(input.code);
+  if (sign === undefined) throw new ClientError('input-invalid', { what: 'measure' });
+  return measure(sign, { value: input.value, unit: input.unit }, init);
+}
+
+const FILE_TYPES = new Set(['application/pdf', 'image/png', 'image/jpeg', 'text/plain']);
+export const SHOWN_BYTES_MAX = 8_000_000;
+
+/** Whether a document is one record, which the page can show as it is. */
+export const isShownWhole = ({ type, size }: File): boolean =>
+  FILE_TYPES.has(type) && size <= SHOWN_BYTES_MAX;
+
+/** Of a document only its day was asked: FHIR wants a time of its own besides, which nobody said. */
+export function dayOf(date: string): { start: string; end: string } {
+  const day = date.slice(0, 10);
+  return { start: day, end: day };
+}
+
+/** A document of the patient: PDF, picture or plain text, with what it is and when it was made. */
+export async function addDocument(
+  context: WorkerContext,
+  input: { file: File; title: string; date: string },
+): Promise<Written> {
+  const self = selfOf(context);
+  const { file, title, date } = input;
+  if (!FILE_TYPES.has(file.type)) throw new ClientError('input-invalid', { what: 'type of the file' });
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const make = (): UploadRecord[] => {
+    const { reference, binary } = attach({
+      id: crypto.randomUUID(),
+      subject: subjectOf(self),
+      contentType: file.type,
+      title,
+      bytes,
+      date,
+      period: dayOf(date),
+    });
+    const month = clinicalMonthOf(reference);
+    return [
+      prepared(self, { bytes: encodeResource(reference), resource: reference, month }),
+      prepared(self, { bytes: encodeResource(binary), resource: binary, month }),
+    ];
+  };
+  const form = { title, date, name: file.name, size: file.size, changed: file.lastModified };
+  const [written] = await saveForm(self.client, { patient: self.patient, input: form }, make, self.options);
+  return writtenOf(self, written);
+}
+
+/** A resource with the category, month and keywords that its own content gives. `words`: what it is found by besides. */
+export function prepared(
+  self: Self,
+  init: { bytes: Uint8Array; resource: unknown; month?: string; words?: readonly string[] },
+): UploadRecord {
+  const category = categoryOf(init.resource);
+  const month = init.month ?? clinicalMonthOf(init.resource);
+  const found = keywordsOf(init.resource, { category, month, author: toHex(self.client.keys.id) });
+  const keywords = [...new Set([...found, ...(init.words ?? [])])].slice(0, KEYWORDS_MAX);
+  return { resource: init.bytes, category, month, keywords };
+}
+
+/** Leaves out what is in the record already, byte for byte; its progress is that of the whole file, not of a batch. */
+export async function uploadOnce(
+  self: Self,
+  records: readonly UploadRecord[],
+  isRestoring = false,
+): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
+  const { client, patient, options } = self;
+  const init = { patient, records, isRestoring };
+  return await client.records.uploadOnce(init, { signal: options.signal, summary: 'later' });
+}
+
+export function writtenOf({ client }: Self, written: UploadedRecord | undefined): Written {
+  if (written === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
+  return {
+    id: toHex(written.recordId),
+    height: written.height,
+    holders: written.holders,
+    institutions: institutionsOf(client).length,
+  };
+}

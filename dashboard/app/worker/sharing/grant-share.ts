@@ -1,0 +1,105 @@
+import { toHex } from '#crypto';
+import { monthsUntil } from '#client/sdk';
+import type { CoveringLetter } from '#client/sdk';
+import { consentRecord, studyPurpose } from '#client/clinical';
+import { idOf } from '../directory.ts';
+import type { Self } from '../record/chart-access.ts';
+import { studyAskedIn } from './study-request.ts';
+import { holdingRecords, holdsIn, ownerOf } from '../record/key-information.ts';
+import { personOrNothing } from '../record/patient-identity.ts';
+import { groundOf, resourceIn } from '../record/resource-view.ts';
+import { grantParts } from './split-share.ts';
+import type { SharePart } from './split-share.ts';
+
+/** What is shared with whom: all that a signed grant says, in words that a record can hold. */
+export interface ShareInput {
+  delegate: string;
+  categories: string[];
+  months: string[];
+  purpose: string;
+  expiresAtMs: number;
+  /** Also what is written until it ends. */
+  includeNew?: boolean;
+  /** For the delegate alone; empty when there is nothing to say. */
+  message: string;
+  request?: string;
+}
+
+/**
+ * Signs a share, as several grants when one can not hold it, and puts a copy of its terms into the patient's record as a
+ * FHIR Consent, where the lists of shares find it. The share stands whether its copy does or not: what is missing then is only
+ * the words of it in the lists.
+ */
+export async function grantOnRecord(
+  self: Self,
+  input: ShareInput,
+): Promise<{ grant: string; height: number; isOnRecord: boolean }> {
+  const { client, patient, options } = self;
+  const { categories, purpose, expiresAtMs, request, includeNew = false } = input;
+  const months = [...new Set([...input.months, ...(includeNew ? monthsUntil(Date.now(), expiresAtMs) : [])])];
+  const letter = await letterFor(self, input);
+  const further = purpose === 'HRESCH' ? [] : await heldBefore(self, { ...input, months });
+  // The researcher's pages list and export a share under the study that its purpose names.
+  const study =
+    purpose === 'HRESCH' && request !== undefined ? await studyAskedIn(client, request, options) : null;
+  const why = study === null ? purpose : studyPurpose(study);
+  const share = { name: toHex(patient) + JSON.stringify(input), categories, months, further, includeNew };
+  const signed = await grantParts(client, share, async (part, first) => {
+    const init = { patient, delegate: idOf(input.delegate), ...part, purpose: why, expiresAtMs, includeNew };
+    if (first !== undefined)
+      return await client.sharing.grant({ ...init, letter: { partOf: toHex(first.grant) } }, options);
+    const answered = request === undefined ? {} : { request: idOf(request) };
+    return await client.sharing.grant({ ...init, ...answered, letter }, options);
+  });
+  const [grant = '', ...parts] = signed.map((one) => toHex(one.grant));
+  const nowMs = Date.now();
+  const facts = {
+    grant,
+    parts,
+    patient: toHex(patient),
+    delegate: input.delegate,
+    categories,
+    months,
+    purpose,
+  };
+  const record = consentRecord({ ...facts, createdMs: nowMs, expiresAtMs, isRevoked: false }, nowMs);
+  const isOnRecord = await client.records.upload({ patient, records: [record] }, options).then(
+    () => true,
+    () => false,
+  );
+  return { grant, height: signed.at(-1)?.height ?? 0, isOnRecord };
+}
+
+/** What is of use only when it is whole. */
+const KEY_CATEGORIES = new Set(['allergy', 'condition', 'medication', 'immunization']);
+
+/**
+ * Of the key information in the chosen categories whatever holds today, in the months before: an allergy of 1961 is as
+ * dangerous as one of this year.
+ */
+async function heldBefore(self: Self, { categories, months }: ShareInput): Promise<SharePart[]> {
+  const chosen = categories.filter((category) => KEY_CATEGORIES.has(category));
+  if (chosen.length === 0) return [];
+  const { records } = await holdingRecords(self);
+  const { held } = holdsIn(groundOf(records, await ownerOf(self, records)), records, null);
+  const places = records.flatMap((record) => {
+    const resource = resourceIn(record);
+    return resource !== undefined && held.has(resource) ? [record.hit.compartment] : [];
+  });
+  return chosen.flatMap((category) => {
+    const before = places
+      .filter((place) => place.category === category && !months.includes(place.period))
+      .map(({ period }) => period);
+    return before.length === 0 ? [] : [{ categories: [category], months: [...new Set(before)].toSorted() }];
+  });
+}
+
+/** A doctor who works in somebody's place must know whose place that is; research must not. */
+async function letterFor(self: Self, input: ShareInput): Promise<Partial<CoveringLetter>> {
+  const { client, options } = self;
+  const message = input.message.trim();
+  const delegate = await client.people.find(idOf(input.delegate), options);
+  if (delegate?.role !== 'doctor' || input.purpose === 'HRESCH') return { message };
+  const { name, born } = await personOrNothing(self);
+  return { message, patient: name, born };
+}

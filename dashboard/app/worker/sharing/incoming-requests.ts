@@ -1,0 +1,32 @@
+import { equalBytes } from '#crypto';
+import { readRequest, stateKeys } from '#consensus/ledger';
+import type { GrantRequest } from '#consensus/ledger';
+import { ClientError } from '#client/sdk';
+import type { CallOptions, PhrClient } from '#client/sdk';
+import { idOf } from '../directory.ts';
+
+/** One request to the reader, by the id that the page has of it. @throws ClientError `not-found` */
+export async function requestToMe(
+  client: PhrClient,
+  id: string,
+  options: CallOptions,
+): Promise<GrantRequest> {
+  const key = idOf(id);
+  const { get } = await client.read([stateKeys.request(key)], options);
+  const found = readRequest(get, key);
+  if (found === undefined || !equalBytes(found.to, client.keys.id))
+    throw new ClientError('not-found', { what: 'request' });
+  return found;
+}
+
+/** What is still open behind so many newer requests is on their page, and not in its count. */
+const REQUESTS_LOOKED_AT = 128;
+
+/** How many of the newest requests to this person wait for an answer. */
+export async function openRequests(client: PhrClient, options: CallOptions): Promise<number> {
+  const { entries } = await client.sharing.newestRequests('received', {
+    ...options,
+    limit: REQUESTS_LOOKED_AT,
+  });
+  return entries.filter(({ status }) => status === 'open').length;
+}

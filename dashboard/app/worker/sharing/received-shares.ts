@@ -1,0 +1,82 @@
+import { equalBytes, toHex } from '#crypto';
+import type { GrantTerms } from '#crypto';
+import type { Grant } from '#consensus/ledger';
+import { ClientError, letterIn } from '#client/sdk';
+import type { CallOptions, CoveringLetter, PhrClient } from '#client/sdk';
+
+/** A share as its delegate has it: one grant, or several where it was too large for one. */
+export interface Received {
+  /** The first grant, which names the share. */
+  readonly grant: Grant;
+  readonly parts: readonly Grant[];
+  /** Undefined when the terms do not open. */
+  readonly terms: GrantTerms | undefined;
+  readonly letter: CoveringLetter;
+}
+
+interface Opened {
+  grant: Grant;
+  terms: GrantTerms | undefined;
+  letter: CoveringLetter;
+}
+
+/** Everything that was ever shared with the reader. */
+export async function receivedShares(client: PhrClient, options: CallOptions): Promise<Received[]> {
+  return together(client, await client.sharing.received(options), options);
+}
+
+/** @throws ClientError `not-found` */
+export async function receivedShare(
+  client: PhrClient,
+  grant: Uint8Array,
+  options: CallOptions,
+): Promise<Received> {
+  const all = await client.sharing.received(options);
+  const head = all.find(({ id }) => equalBytes(id, grant));
+  if (head === undefined) throw new ClientError('not-found', { what: 'grant' });
+  // Parts of one share have the same parties and the same end: only those are opened.
+  const alike = all.filter(
+    ({ issuer, patient, expiresAtMs }) =>
+      expiresAtMs === head.expiresAtMs &&
+      equalBytes(issuer, head.issuer) &&
+      equalBytes(patient, head.patient),
+  );
+  const shares = await together(client, alike, options);
+  return (
+    shares.find((one) => one.grant === head) ?? { ...(await openedOf(client, head, options)), parts: [head] }
+  );
+}
+
+async function together(
+  client: PhrClient,
+  grants: readonly Grant[],
+  options: CallOptions,
+): Promise<Received[]> {
+  const opened = await Promise.all(grants.map((grant) => openedOf(client, grant, options)));
+  const names = new Set(grants.map(({ id }) => toHex(id)));
+  const headOf = ({ grant, letter }: Opened): string =>
+    names.has(letter.partOf) ? letter.partOf : toHex(grant.id);
+  return [...Map.groupBy(opened, headOf)].flatMap(([name, group]) => {
+    const head = group.find(({ grant }) => toHex(grant.id) === name);
+    if (head === undefined) return [];
+    const compartments = group.flatMap(({ terms }) => terms?.compartments ?? []);
+    return [
+      {
+        ...head,
+        parts: group.map(({ grant }) => grant),
+        terms: head.terms === undefined ? undefined : { ...head.terms, compartments },
+      },
+    ];
+  });
+}
+
+/** A share whose terms do not open is in the list all the same. */
+async function openedOf(client: PhrClient, grant: Grant, options: CallOptions): Promise<Opened> {
+  try {
+    const { terms } = await client.sharing.open(grant.id, options);
+    return { grant, terms, letter: letterIn(terms.keywords) };
+  } catch (error) {
+    if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+    return { grant, terms: undefined, letter: letterIn([]) };
+  }
+}

@@ -1,0 +1,68 @@
+import { randomInt } from 'node:crypto';
+import { toHex } from '#crypto';
+import { ServiceError } from '#node/services';
+import type { Clock } from '../options.ts';
+import { RateLimiter } from '../security/rate-limits.ts';
+import type { Subscriber } from './subscriber-store.ts';
+
+/** Mails with a code that one person can set off in an hour, and that one address gets, whoever names it. */
+export const CODES_PER_HOUR = 3;
+export const CODE_LIFETIME_MS = 30 * 60_000;
+const TRIES_MAX = 5;
+const OPEN_MAX = 10_000;
+const CODE_DIGITS = 6;
+
+interface Open {
+  readonly wish: Subscriber;
+  readonly code: string;
+  readonly untilMs: number;
+  triesLeft: number;
+}
+
+/** Addresses that nobody has confirmed yet: in memory alone, for half an hour. */
+export class AddressCheck {
+  readonly #clock: Clock;
+  readonly #open = new Map<string, Open>();
+  readonly #people: RateLimiter;
+  readonly #addresses: RateLimiter;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    const rate = { perSecond: CODES_PER_HOUR / 3600, burst: CODES_PER_HOUR };
+    this.#people = new RateLimiter(rate, clock);
+    this.#addresses = new RateLimiter(rate, clock);
+  }
+
+  /** A code to be mailed to the address of the wish. @throws ServiceError `rate-limited` */
+  begin(person: Uint8Array, wish: Subscriber): string {
+    for (const [limiter, key] of [
+      [this.#people, toHex(person)],
+      [this.#addresses, wish.address.toLowerCase()],
+    ] as const) {
+      const admission = limiter.take(key);
+      if (!admission.admitted)
+        throw new ServiceError('rate-limited', { retryAfterMs: admission.retryAfterMs });
+    }
+    const nowMs = this.#clock.now();
+    for (const [key, { untilMs }] of this.#open) if (untilMs <= nowMs) this.#open.delete(key);
+    if (this.#open.size >= OPEN_MAX) throw new ServiceError('unavailable');
+    const code = String(randomInt(10 ** CODE_DIGITS)).padStart(CODE_DIGITS, '0');
+    const untilMs = nowMs + CODE_LIFETIME_MS;
+    this.#open.set(toHex(person), { wish, code, untilMs, triesLeft: TRIES_MAX });
+    return code;
+  }
+
+  /** The wish whose code this is; undefined for any other, and for one that came too late or after too many tries. */
+  finish(person: Uint8Array, code: string): Subscriber | undefined {
+    const open = this.#open.get(toHex(person));
+    if (open === undefined) return undefined;
+    open.triesLeft -= 1;
+    const isRight = open.code === code && this.#clock.now() < open.untilMs;
+    if (isRight || open.triesLeft === 0) this.drop(person);
+    return isRight ? open.wish : undefined;
+  }
+
+  drop(person: Uint8Array): void {
+    this.#open.delete(toHex(person));
+  }
+}

@@ -1,0 +1,279 @@
+import { equalBytes, toHex } from '#crypto';
+import type { Account, Concern, NodeServices } from '#node/services';
+import { describeFailure } from '../api/errors.ts';
+import type { Clock, Logger } from '../options.ts';
+import { AddressCheck } from './address-verification.ts';
+import { letterOf } from './templates.ts';
+import type { Message } from './templates.ts';
+import { MailBook } from './subscriber-store.ts';
+import type { Subscriber, Untold } from './subscriber-store.ts';
+import { MailError, sendMail } from './smtp-client.ts';
+import type { MailOptions } from './smtp-client.ts';
+
+/** Whoever was told of something new hears of the rest this much later, all in one mail. What is urgent never waits. */
+export const GATHER_MS = 3 * 60 * 60_000;
+/** Delay before a person's mail is sent again; it doubles with each failure. */
+const RETRY_MS = 60_000;
+const RETRY_MS_MAX = 10 * 60_000;
+const LOOK_MS = 60_000;
+const BLOCKS_AT_ONCE = 20;
+/** Nothing for anybody: how far that goes is noted now and then. */
+const NOTED_EACH = 1_000;
+const LETTERS_AT_ONCE = 50;
+
+interface MailingInit {
+  readonly options: MailOptions;
+  readonly services: NodeServices;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Of the accounts. */
+  readonly file: string;
+  /** Where people sign in. */
+  readonly url: string;
+}
+
+/** Since the start, and how many people wait for a mail now. */
+export interface MailFigures {
+  readonly sent: number;
+  readonly failed: number;
+  readonly waiting: number;
+}
+
+/**
+ * Tells people by e-mail that something is new. What concerns whom is read from committed blocks, from where it stopped, so
+ * that nothing is missed while the node or the mail server is away.
+ */
+export class Mailing {
+  readonly #init: MailingInit;
+  readonly #book: MailBook;
+  readonly #check: AddressCheck;
+  readonly #stopping = new AbortController();
+  readonly #unsubscribe: () => void;
+  /** Mails that failed, by the person's id in hex. After a restart they are all due at once. */
+  readonly #retries = new Map<string, { readonly failures: number; readonly dueMs: number }>();
+  #height: number;
+  #newest: number;
+  #noted: number;
+  #cancelReading: (() => void) | undefined;
+  #cancelSending: (() => void) | undefined;
+  #sending: Promise<void> | undefined;
+  #isAsked = false;
+  /** The last round ended because the mail server failed; the next one waits for `LOOK_MS`. */
+  #isPaused = false;
+  #sent = 0;
+  #failed = 0;
+
+  /** Undefined where no mail server is configured: then no address is kept either. */
+  static open(
+    init: Omit<MailingInit, 'options'> & { options: MailOptions | undefined },
+  ): Mailing | undefined {
+    const { options, file } = init;
+    if (options !== undefined) return new Mailing({ ...init, options });
+    MailBook.forgetAll(file);
+    return undefined;
+  }
+
+  constructor(init: MailingInit) {
+    const { services, clock, file } = init;
+    this.#init = init;
+    this.#book = new MailBook(file, services.ownBoxes);
+    this.#check = new AddressCheck(clock);
+    this.#newest = services.status().height;
+    this.#height = this.#book.height ?? this.#newest;
+    this.#noted = this.#height;
+    // A backup that was put back has people who left since.
+    for (const person of this.#book.people()) this.#accountOf(person);
+    this.#unsubscribe = services.onEvent((event) => {
+      if (event.kind === 'advice') this.#takeAdvice(event.reader);
+      if (event.kind !== 'block') return;
+      this.#newest = event.block.height;
+      this.#cancelReading ??= clock.setTimeout(() => this.#read(), 0);
+    });
+    this.#cancelReading = clock.setTimeout(() => this.#read(), 0);
+    this.#sendAfter(0);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    this.#unsubscribe();
+    this.#cancelReading?.();
+    this.#cancelSending?.();
+    await this.#sending;
+    this.#book.close();
+  }
+
+  get figures(): MailFigures {
+    return { sent: this.#sent, failed: this.#failed, waiting: this.#book.waiting };
+  }
+
+  find(person: Uint8Array): Subscriber | undefined {
+    return this.#book.find(person);
+  }
+
+  /** Gives whether the choice counts at once; else a code was mailed. @throws ServiceError `rate-limited`, `unavailable` */
+  async choose(account: Account, wish: Subscriber): Promise<boolean> {
+    if (this.#book.find(account.id)?.address === wish.address) {
+      this.#keep(account, wish);
+      return true;
+    }
+    const code = this.#check.begin(account.id, wish);
+    await this.#send(wish, { kind: 'code', code });
+    return false;
+  }
+
+  confirm(account: Account, code: string): boolean {
+    const wish = this.#check.finish(account.id, code);
+    if (wish !== undefined) this.#keep(account, wish);
+    return wish !== undefined;
+  }
+
+  forget(person: Uint8Array): void {
+    this.#check.drop(person);
+    this.#retries.delete(toHex(person));
+    this.#book.forget(person);
+  }
+
+  #keep(account: Account, wish: Subscriber): void {
+    // What happened before anybody wanted to hear of it is no news.
+    if (this.#book.isEmpty) this.#height = this.#newest;
+    this.#book.put(account.id, wish, account.role === 'administrator');
+    this.#retries.delete(toHex(account.id));
+    this.#note([]);
+  }
+
+  /** Goes through the blocks that came, some at a time. */
+  #read(): void {
+    this.#cancelReading = undefined;
+    // A node that lost its ledger hears of old blocks again.
+    if (this.#newest <= this.#height) return;
+    if (this.#book.isEmpty) this.#height = this.#newest;
+    const from = this.#height + 1;
+    this.#height = Math.min(this.#newest, this.#height + BLOCKS_AT_ONCE);
+    try {
+      this.#take(from);
+    } catch (error) {
+      this.#init.logger.error(describeFailure(error), 'mailing-failed');
+    }
+    if (this.#height < this.#newest) this.#cancelReading = this.#init.clock.setTimeout(() => this.#read(), 0);
+  }
+
+  #take(from: number): void {
+    const found: Concern[] = [];
+    for (let height = from; height <= this.#height; height++)
+      found.push(...this.#init.services.concerns(height));
+    for (const { kind, people } of found)
+      if (kind === 'gone') for (const person of people) this.forget(person);
+    const told = found.flatMap(({ kind, people, isForOffice = false }) =>
+      kind === 'gone' ? [] : [{ topic: kind, people, isForOffice }],
+    );
+    if (told.length > 0 || this.#height - this.#noted >= NOTED_EACH) this.#note(told);
+    if (told.length > 0 && !this.#isPaused) this.#sendAfter(0);
+  }
+
+  /** The note is on the disk, whatever becomes of the mail. */
+  #takeAdvice(reader: Uint8Array): void {
+    if (this.#book.find(reader) === undefined) return;
+    try {
+      this.#note([{ topic: 'news', people: [reader], isForOffice: false }]);
+      if (!this.#isPaused) this.#sendAfter(0);
+    } catch (error) {
+      this.#init.logger.error(describeFailure(error), 'mailing-failed');
+    }
+  }
+
+  #note(told: Parameters<MailBook['count']>[1]): void {
+    this.#book.count(this.#height, told);
+    this.#noted = this.#height;
+  }
+
+  #sendAfter(ms: number): void {
+    this.#cancelSending?.();
+    this.#cancelSending = this.#init.clock.setTimeout(() => {
+      // What came while mails go out is looked for when they are out.
+      this.#isAsked = this.#sending !== undefined;
+      this.#sending ??= this.#tellAll().finally(() => {
+        this.#sending = undefined;
+        if (!this.#stopping.signal.aborted) this.#sendAfter(this.#isAsked && !this.#isPaused ? 0 : LOOK_MS);
+      });
+    }, ms);
+  }
+
+  async #tellAll(): Promise<void> {
+    this.#isPaused = false;
+    try {
+      for (let due = this.#due(); due.length > 0; due = this.#due())
+        for (const one of due) await this.#tell(one);
+    } catch (error) {
+      if (this.#stopping.signal.aborted) return;
+      this.#isPaused = true;
+      if (!(error instanceof MailError)) this.#init.logger.error(describeFailure(error), 'mailing-failed');
+    }
+  }
+
+  /** The next mails to send. Those that failed least come first, so that no address can block the queue. */
+  #due(): Untold[] {
+    const nowMs = this.#init.clock.now();
+    return this.#book
+      .untold(nowMs - GATHER_MS)
+      .map((untold) => ({ untold, failures: 0, dueMs: nowMs, ...this.#retries.get(toHex(untold.person)) }))
+      .filter(({ dueMs }) => dueMs <= nowMs)
+      .toSorted((a, b) => a.failures - b.failures)
+      .slice(0, LETTERS_AT_ONCE)
+      .map(({ untold }) => untold);
+  }
+
+  /** @throws MailError when the mail server itself failed */
+  async #tell(untold: Untold): Promise<void> {
+    const { person, urgent, news } = untold;
+    const account = this.#accountOf(person);
+    const subscriber = this.#book.find(person);
+    if (subscriber === undefined) return;
+    // The node is still restoring its ledger.
+    if (account === undefined) return this.#retryLater(person);
+    try {
+      // Suspended people get urgent mails too: they may have to object to what is being done.
+      if (urgent > 0) await this.#send(subscriber, { kind: 'urgent' });
+      else if (account.state === 'active') await this.#send(subscriber, { kind: 'news', count: news });
+    } catch (error) {
+      if (!(error instanceof MailError && error.isBadAddress)) {
+        this.#retryLater(person);
+        if (error instanceof MailError && error.isRefusal) return;
+        throw error;
+      }
+    }
+    this.#retries.delete(toHex(person));
+    this.#book.told(untold, this.#init.clock.now());
+  }
+
+  #retryLater(person: Uint8Array): void {
+    const failures = this.#retries.get(toHex(person))?.failures ?? 0;
+    const dueMs = this.#init.clock.now() + Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX);
+    this.#retries.set(toHex(person), { failures: failures + 1, dueMs });
+  }
+
+  /** The account of somebody who belongs here; forgets the address of who does not any more. */
+  #accountOf(person: Uint8Array): Account | undefined {
+    const { services } = this.#init;
+    const account = services.account(person);
+    // A node that lost its ledger knows nobody until it has it again.
+    if (account === undefined) return undefined;
+    const hasLeft = account.state === 'revoked' || account.state === 'refused';
+    if (!hasLeft && equalBytes(account.home, services.nodeId)) return account;
+    this.forget(person);
+    return undefined;
+  }
+
+  /** @throws MailError */
+  async #send({ address, language }: Subscriber, message: Message): Promise<void> {
+    const { options, services, logger, url } = this.#init;
+    const letter = letterOf(message, language, { institution: services.status().name, url });
+    try {
+      await sendMail(options, { ...letter, to: address }, this.#stopping.signal);
+      this.#sent += 1;
+    } catch (error) {
+      this.#failed += 1;
+      if (error instanceof MailError) logger.warn(error.facts, 'mail-not-sent');
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,185 @@
+import { existsSync } from 'node:fs';
+import { DatabaseSync } from 'node:sqlite';
+import type { SQLOutputValue } from 'node:sqlite';
+import { concatBytes, decode, encode, expectList, expectText, utf8 } from '#crypto';
+import { MAIL_LANGUAGES, MAIL_TOPICS } from '#client/sdk';
+import type { MailLanguage, MailTopic } from '#client/sdk';
+import type { NodeServices } from '#node/services';
+
+const BUSY_TIMEOUT_MS = 5_000;
+const ENTRY_BYTES_MAX = 1024;
+const CONTEXT = utf8('mail');
+
+/**
+ * Beside the wrapped keys of accounts, in the same file. An address and its language lie in a box that opens with the
+ * node's key; what waits to be told is counted, as everybody with the ledger could.
+ */
+const SCHEMA = `
+  CREATE TABLE IF NOT EXISTS mail (
+    person BLOB PRIMARY KEY,
+    box BLOB NOT NULL,
+    office INTEGER NOT NULL,
+    topics INTEGER NOT NULL,
+    urgent INTEGER NOT NULL DEFAULT 0,
+    news INTEGER NOT NULL DEFAULT 0,
+    told INTEGER NOT NULL DEFAULT 0
+  ) STRICT, WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS mail_height (only INTEGER PRIMARY KEY CHECK (only = 1), height INTEGER NOT NULL) STRICT;
+`;
+
+export interface Subscriber {
+  readonly address: string;
+  readonly language: MailLanguage;
+  readonly topics: readonly MailTopic[];
+}
+
+/** What a person is to be told of. */
+export interface Untold {
+  readonly person: Uint8Array;
+  readonly urgent: number;
+  readonly news: number;
+}
+
+const bitsOf = (topics: readonly MailTopic[]): number =>
+  MAIL_TOPICS.reduce((bits, topic, i) => bits | (topics.includes(topic) ? 1 << i : 0), 0);
+
+/** Who wants to be mailed, where, and of what; every change is on the disk when it returns. */
+export class MailBook {
+  readonly #database: DatabaseSync;
+  readonly #boxes: NodeServices['ownBoxes'];
+
+  /** @param file of the accounts, or `:memory:` */
+  constructor(file: string, boxes: NodeServices['ownBoxes']) {
+    this.#database = open(file);
+    this.#database.exec(SCHEMA);
+    this.#boxes = boxes;
+  }
+
+  /** Without a mail server an address is of no use, and nobody would see to it that it goes with its account. */
+  static forgetAll(file: string): void {
+    if (!existsSync(file)) return;
+    const database = open(file);
+    const isThere = database.prepare(`SELECT 1 FROM sqlite_schema WHERE name = 'mail'`).get() !== undefined;
+    if (isThere) database.exec('DROP TABLE mail; DROP TABLE IF EXISTS mail_height');
+    if (isThere) scrub(database);
+    database.close();
+  }
+
+  find(person: Uint8Array): Subscriber | undefined {
+    const row = this.#database.prepare('SELECT box, topics FROM mail WHERE person = ?').get(person);
+    if (row === undefined) return undefined;
+    const bits = Number(row['topics']);
+    try {
+      const box = this.#boxes.open(concatBytes(CONTEXT, person), blob(row['box']));
+      const [address, language] = expectList(decode(box, ENTRY_BYTES_MAX), 2, 2, 'mail');
+      return {
+        address: expectText(address, ENTRY_BYTES_MAX, 'address'),
+        language: MAIL_LANGUAGES.find((one) => one === language) ?? 'en',
+        topics: MAIL_TOPICS.filter((_, i) => (bits & (1 << i)) !== 0),
+      };
+    } catch {
+      // Sealed for a key that this node has no more.
+      this.forget(person);
+      return undefined;
+    }
+  }
+
+  /** @param isOffice whether she is an administrator of this institution */
+  put(person: Uint8Array, { address, language, topics }: Subscriber, isOffice: boolean): void {
+    const box = this.#boxes.seal(concatBytes(CONTEXT, person), encode([address, language]));
+    this.#database
+      .prepare(
+        `INSERT INTO mail (person, box, office, topics) VALUES (?, ?, ?, ?)
+         ON CONFLICT (person) DO UPDATE SET box = excluded.box, topics = excluded.topics`,
+      )
+      .run(person, box, Number(isOffice), bitsOf(topics));
+    scrub(this.#database);
+  }
+
+  forget(person: Uint8Array): void {
+    const gone = this.#database.prepare('DELETE FROM mail WHERE person = ?').run(person);
+    if (Number(gone.changes) > 0) scrub(this.#database);
+  }
+
+  people(): Uint8Array[] {
+    return this.#database
+      .prepare('SELECT person FROM mail')
+      .all()
+      .map((row) => blob(row['person']));
+  }
+
+  get isEmpty(): boolean {
+    return this.#database.prepare('SELECT 1 FROM mail LIMIT 1').get() === undefined;
+  }
+
+  /** The block up to which everybody was counted; undefined at the first start. */
+  get height(): number | undefined {
+    const row = this.#database.prepare('SELECT height FROM mail_height').get();
+    return row === undefined ? undefined : Number(row['height']);
+  }
+
+  /** Counts for those who want to hear of it, and notes how far that has come: both or neither. */
+  count(
+    height: number,
+    found: readonly { topic: MailTopic | 'alert'; people: readonly Uint8Array[]; isForOffice: boolean }[],
+  ): void {
+    this.#database.exec('BEGIN IMMEDIATE');
+    for (const { topic, people, isForOffice } of found) {
+      const column = topic === 'emergency' || topic === 'alert' ? 'urgent' : 'news';
+      // Silence counts as consent, so an alert goes to every address, whatever topics were chosen.
+      const isWanted = topic === 'alert' ? 'TRUE' : `topics & ${bitsOf([topic])} != 0`;
+      const one = `UPDATE mail SET ${column} = ${column} + 1 WHERE ${isWanted}`;
+      for (const person of people) this.#database.prepare(`${one} AND person = ?`).run(person);
+      if (isForOffice) this.#database.prepare(`${one} AND office = 1`).run();
+    }
+    this.#database.prepare('INSERT OR REPLACE INTO mail_height VALUES (1, ?)').run(height);
+    this.#database.exec('COMMIT');
+  }
+
+  /** Whom to tell now: of what is urgent, and of the rest who was told nothing since `sinceMs`. */
+  untold(sinceMs: number): Untold[] {
+    const rows = this.#database
+      .prepare('SELECT * FROM mail WHERE urgent > 0 OR (news > 0 AND told <= ?) ORDER BY urgent = 0')
+      .all(sinceMs);
+    return rows.map((row) => ({
+      person: blob(row['person']),
+      urgent: Number(row['urgent']),
+      news: Number(row['told']) <= sinceMs ? Number(row['news']) : 0,
+    }));
+  }
+
+  /** She was told: what came meanwhile stays. Only a mail of all that is new begins the time until the next one. */
+  told({ person, urgent, news }: Untold, nowMs: number): void {
+    this.#database
+      .prepare(
+        `UPDATE mail SET urgent = max(0, urgent - ?), news = max(0, news - ?), told = iif(?, ?, told) WHERE person = ?`,
+      )
+      .run(urgent, news, Number(news > 0), nowMs, person);
+  }
+
+  /** How many people have something to hear of. */
+  get waiting(): number {
+    return Number(
+      this.#database.prepare('SELECT count(*) AS n FROM mail WHERE urgent + news > 0').get()?.['n'],
+    );
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+}
+
+function open(file: string): DatabaseSync {
+  const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
+  database.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON');
+  return database;
+}
+
+/** What was removed is still in the log, unless that is emptied; when a backup reads just now, with the next removal. */
+function scrub(database: DatabaseSync): void {
+  database.exec('PRAGMA busy_timeout = 0; PRAGMA wal_checkpoint(TRUNCATE)');
+  database.exec(`PRAGMA busy_timeout = ${BUSY_TIMEOUT_MS}`);
+}
+
+const blob = (value: SQLOutputValue | undefined): Uint8Array =>
+  value instanceof Uint8Array ? value : new Uint8Array();

@@ -1,0 +1,162 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
+import type { NodeStatus } from '#client/sdk';
+import type { NodeServices } from '#node/services';
+import { close, listen, serverFor } from './http-listener.ts';
+import type { MailFigures } from './mail/mail-notifier.ts';
+import { DEFAULT_LIMITS } from './options.ts';
+import type { Answered, Clock, Dashboard, Logger } from './options.ts';
+
+/** Seconds: a proven read takes a few milliseconds, an answer that waits for a block some tenths of a second. */
+const LATENCIES = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
+const SERVED_MAX = 16;
+
+export interface MonitorOptions {
+  readonly services: Pick<NodeServices, 'status'>;
+  readonly host: string;
+  readonly port: number;
+  /** Of the disk that holds the node's data. */
+  readonly freeBytes: () => Promise<number>;
+  /** Undefined where the node serves no certificate for TLS. */
+  readonly certificateExpiresAtMs: () => number | undefined;
+  /** Undefined where the institution mails nothing. */
+  readonly mailFigures: () => MailFigures | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export interface Monitor extends Dashboard {
+  /** Counts an answer of the HTTP API. */
+  readonly answered: (answer: Answered) => void;
+}
+
+type Figure = readonly [name: string, help: string, of: (status: NodeStatus) => number | undefined];
+
+const heightOf = ({ height, validators }: NodeStatus): number =>
+  Math.max(height, ...validators.map((one) => one.height ?? 0));
+
+/** What a status says in numbers; undefined: not known yet, and then not told. */
+const FIGURES: readonly Figure[] = [
+  [
+    'phr_working',
+    '1 while a quorum is in reach and this node is up to date',
+    (s) => flag(s.condition === 'working'),
+  ],
+  ['phr_syncing', '1 while this node catches up', (s) => flag(s.condition === 'syncing')],
+  ['phr_voting', '0 when this node takes no part in decisions', (s) => flag(s.phase !== 'not-voting')],
+  ['phr_forked', '1 after two certified blocks of one height were seen', (s) => flag(s.fork !== undefined)],
+  ['phr_height', 'newest block of this node', (s) => s.height],
+  ['phr_height_behind', 'blocks that the newest member is ahead', (s) => heightOf(s) - s.height],
+  ['phr_block_time_seconds', 'when the newest block was made, Unix time', (s) => s.timeMs / 1000],
+  ['phr_members', 'institutions of the network', (s) => s.validators.length],
+  ['phr_members_in_reach', 'of them in reach, this one included', (s) => s.reachable],
+  ['phr_quorum', 'how many of them a decision needs', (s) => s.quorum],
+  ['phr_transactions_waiting', 'transactions that wait for a block', (s) => s.mempool],
+  ['phr_rules_in_force', 'version of the rules of the ledger', (s) => s.rules?.inForce],
+  ['phr_rules_known', 'newest version that this release knows', (s) => s.rules?.known],
+  ['phr_records', 'records that are to be kept', (s) => s.copies?.records],
+  ['phr_records_short', 'of them with too few copies', (s) => s.copies?.short],
+  ['phr_records_away', 'of them held only by institutions that are away', (s) => s.copies?.away],
+  ['phr_records_lost', 'of them held by nobody any more', (s) => s.copies?.lost],
+  ['phr_repair_seconds', 'until all copies are there again', (s) => s.copies?.secondsLeft ?? undefined],
+];
+
+const flag = (is: boolean): number => (is ? 1 : 0);
+
+/**
+ * Health and figures for whoever keeps a node running, on a port of their own: `/healthz`, `/readyz`, and `/metrics` for
+ * Prometheus. Numbers, codes and names of routes, nothing of people.
+ */
+export function createMonitor(options: MonitorOptions): Monitor {
+  const { services, host, port, clock, logger } = options;
+  const registry = registryOf(options);
+  const seconds = new Histogram({
+    name: 'phr_http_request_seconds',
+    help: 'time until the answer of an API route was ready',
+    labelNames: ['route'],
+    buckets: LATENCIES,
+    registers: [registry],
+  });
+  const refusals = new Counter({
+    name: 'phr_http_refusals_total',
+    help: 'requests that were refused or failed, by error code',
+    labelNames: ['code'],
+    registers: [registry],
+  });
+
+  const answer = async ({ method, url }: IncomingMessage): Promise<readonly [number, string, string]> => {
+    if (method !== 'GET' && method !== 'HEAD') return [405, 'text/plain', 'GET only\n'];
+    switch (url) {
+      case '/healthz':
+        return [200, 'text/plain', 'alive\n'];
+      case '/readyz': {
+        const { condition, reachable, quorum } = services.status();
+        const body = `${JSON.stringify({ condition, reachable, quorum })}\n`;
+        return [condition === 'working' ? 200 : 503, 'application/json', body];
+      }
+      case '/metrics':
+        return [200, registry.contentType, await registry.metrics()];
+      default:
+        return [404, 'text/plain', 'here are /healthz, /readyz and /metrics\n'];
+    }
+  };
+  const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    try {
+      const [status, type, body] = await answer(request);
+      response.writeHead(status, { 'Content-Type': type, 'Cache-Control': 'no-store' });
+      response.end(request.method === 'HEAD' ? undefined : body);
+    } catch (error) {
+      logger.error({ what: error instanceof Error ? error.name : 'unknown' }, 'monitor-failed');
+      response.writeHead(500).end();
+    }
+  };
+
+  const limits = { ...DEFAULT_LIMITS, connectionsMax: SERVED_MAX };
+  const server = serverFor((request, response) => void handle(request, response), limits, {});
+  return {
+    answered: ({ route, code, durationMs }) => {
+      if (route !== '') seconds.observe({ route }, durationMs / 1000);
+      if (code !== undefined) refusals.inc({ code });
+    },
+    start: async () => ({ port: await listen(server, host, port) }),
+    stop: async () => await close(server, clock),
+  };
+}
+
+function registryOf(options: MonitorOptions): Registry {
+  const { services, freeBytes, certificateExpiresAtMs, mailFigures } = options;
+  const registry = new Registry();
+  collectDefaultMetrics({ register: registry });
+  const endOfCertificate = (): number | undefined => {
+    const atMs = certificateExpiresAtMs();
+    return atMs === undefined ? undefined : atMs / 1000;
+  };
+  const figures: readonly Figure[] = [
+    ...FIGURES,
+    ['phr_certificate_end_seconds', 'when the certificate that is served ends, Unix time', endOfCertificate],
+    ['phr_mails_sent', 'mails that the mail server took since the start', () => mailFigures()?.sent],
+    ['phr_mails_failed', 'mails that it did not take; the log has codes', () => mailFigures()?.failed],
+    ['phr_mails_waiting', 'people who wait for a mail', () => mailFigures()?.waiting],
+  ];
+  for (const [name, help, of] of figures)
+    new Gauge({
+      name,
+      help,
+      registers: [registry],
+      collect() {
+        this.reset();
+        const value = of(services.status());
+        if (value === undefined) this.remove();
+        else this.set(value);
+      },
+    });
+  new Gauge({
+    name: 'phr_disk_free_bytes',
+    help: 'free on the disk with the data of this node; below 512 MiB it takes no more records',
+    registers: [registry],
+    async collect() {
+      this.set(await freeBytes());
+    },
+  });
+  return registry;
+}

@@ -1,0 +1,80 @@
+import type { RequestListener } from 'node:http';
+import { CertificateError, readCertificate, validityOf } from '#node/services';
+import type { Validity } from '#node/services';
+import { close, listen, tlsServerFor } from './http-listener.ts';
+import type { Clock, DashboardLimits, Logger, TlsOptions } from './options.ts';
+
+/** A renewed certificate is served this soon. */
+const LOOK_MS = 60_000;
+
+interface TlsDoorInit {
+  readonly tls: TlsOptions;
+  readonly handle: RequestListener;
+  readonly limits: DashboardLimits;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+interface TlsDoor {
+  /** The port. */
+  start(): Promise<number>;
+  stop(): Promise<void>;
+  /** The end of the certificate that is served now. */
+  expiresAtMs(): number;
+}
+
+/**
+ * The pages and the API once more, for browsers of other machines: with the institution's own certificate, which is read
+ * again when its files change. Files that do not fit together, as in the middle of a renewal, change nothing.
+ *
+ * @throws CertificateError for files that do not serve at the start
+ */
+export function openTlsDoor(init: TlsDoorInit): TlsDoor {
+  const { tls, clock, logger } = init;
+  let served = readCertificate(tls);
+  let refused = '';
+  let said: Validity = 'good';
+  let cancel: (() => void) | undefined;
+  const server = tlsServerFor(init.handle, init.limits, init.headers, served);
+  const sayWhenItEnds = (): void => {
+    const validity = validityOf(served.expiresAtMs, clock.now());
+    if (validity === said) return;
+    said = validity;
+    const facts = { expires: new Date(served.expiresAtMs).toISOString() };
+    if (validity === 'ending') logger.warn(facts, 'certificate-ending');
+    if (validity === 'expired') logger.error(facts, 'certificate-expired');
+  };
+  const look = (): void => {
+    cancel = clock.setTimeout(look, LOOK_MS);
+    renew();
+    sayWhenItEnds();
+  };
+  const renew = (): void => {
+    try {
+      const found = readCertificate(tls);
+      refused = '';
+      if (found.cert === served.cert && found.key === served.key) return;
+      server.setSecureContext(found);
+      served = found;
+      logger.info({ expires: new Date(found.expiresAtMs).toISOString() }, 'certificate-renewed');
+    } catch (error) {
+      const code = error instanceof CertificateError ? error.code : 'unknown';
+      if (code !== refused) logger.warn({ code }, 'certificate-not-taken');
+      refused = code;
+    }
+  };
+  return {
+    start: async () => {
+      const port = await listen(server, tls.host, tls.port);
+      sayWhenItEnds();
+      cancel = clock.setTimeout(look, LOOK_MS);
+      return port;
+    },
+    stop: async () => {
+      cancel?.();
+      await close(server, clock);
+    },
+    expiresAtMs: () => served.expiresAtMs,
+  };
+}

@@ -1,0 +1,38 @@
+import { expectInteger, expectList, expectMap } from '#crypto';
+import { BLOCK_TRANSACTIONS_MAX } from '#consensus';
+import type { TransactionProof } from '#consensus/ledger';
+import { bytesOf } from './assert-proof.ts';
+
+/** A transaction with its place in a certified block: head, certificate and path are all that is kept of the block. */
+export interface CommittedTransaction {
+  readonly transaction: Uint8Array;
+  readonly header: Uint8Array;
+  readonly certificate: Uint8Array;
+  readonly place: TransactionProof;
+}
+
+/** The fields of one in canonical DAG-CBOR, for who adds more. */
+export function committedFields({ transaction, header, certificate, place }: CommittedTransaction): object {
+  const { index, count, path } = place;
+  return { transaction, header, certificate, index, count, path: [...path] };
+}
+
+export const COMMITTED_FIELDS = ['transaction', 'header', 'certificate', 'index', 'count', 'path'] as const;
+
+/** Shape only. @throws CryptoError `encoding`, ClientError `proof-invalid` */
+export function committedFrom(value: unknown): CommittedTransaction {
+  return committedOf(expectMap(value, [...COMMITTED_FIELDS], 'committed'));
+}
+
+export function committedOf(map: Readonly<Record<string, unknown>>): CommittedTransaction {
+  return {
+    transaction: bytesOf(map['transaction']),
+    header: bytesOf(map['header']),
+    certificate: bytesOf(map['certificate']),
+    place: {
+      index: expectInteger(map['index'], 0, BLOCK_TRANSACTIONS_MAX - 1, 'index'),
+      count: expectInteger(map['count'], 1, BLOCK_TRANSACTIONS_MAX, 'count'),
+      path: expectList(map['path'], 0, 32, 'path').map(bytesOf),
+    },
+  };
+}

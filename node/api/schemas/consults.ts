@@ -1,0 +1,26 @@
+import { base64Url, hex32 } from '../routes.ts';
+import { BASE64URL, bool, int, list, object, text } from '../wire-shape.ts';
+
+/** Characters of one note. */
+export const ADVICE_LENGTH_MAX = 4000;
+/** Of its box: three bytes a character, padded, and what a box adds. */
+export const ADVICE_BOX_BYTES_MAX = 14 * 1024;
+/** Notes of one of the two under one grant. */
+export const ADVICE_NOTES_MAX = 32;
+/** Grants with notes that a person is told of, those with the newest first. */
+export const ADVICE_THREADS_MAX = 512;
+
+const adviceBox = text({ pattern: BASE64URL, min: 1, max: Math.ceil((ADVICE_BOX_BYTES_MAX * 4) / 3) });
+
+/** One note twice: `box` for the other, `copy` for who wrote it. A `note` that is there already stays as it is. */
+export const adviceRequestSchema = object({ grant: hex32, note: hex32, box: adviceBox, copy: adviceBox });
+export const adviceReadRequestSchema = object({ grant: hex32 });
+/** In the order in which they came. */
+export const adviceNotesSchema = object({
+  notes: list(object({ note: hex32, isOwn: bool(), box: base64Url }), { max: 2 * ADVICE_NOTES_MAX }),
+});
+export const adviceThreadsSchema = object({
+  threads: list(object({ grant: hex32, patient: hex32, isIssuer: bool(), unread: int() }), {
+    max: ADVICE_THREADS_MAX,
+  }),
+});

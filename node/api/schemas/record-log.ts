@@ -1,0 +1,36 @@
+import { SEARCH_TAG_BYTES } from '#crypto';
+import { base64Url, hex32 } from '../routes.ts';
+import { int, list, object, text } from '../wire-shape.ts';
+
+/** Lanes that one request asks about, anchors of an answer, and bytes of it: the first anchor comes whatever its size. */
+export const LOG_STRETCHES_MAX = 64;
+export const LOG_ANCHORS_MAX = 16_384;
+export const LOG_BYTES_MAX = 4 * 1024 * 1024;
+export const LOG_ANSWER_BYTES_MAX = 2 * LOG_BYTES_MAX;
+/**
+ * Stretches of a patient's lanes, `to` left out. The answer is a DAG-CBOR list of anchors with their places in certified
+ * blocks, see committed.ts: of each stretch the newest first.
+ */
+export const logRequestSchema = object({
+  patient: hex32,
+  lanes: list(object({ writer: hex32, from: int({ min: 0 }), to: int({ min: 1 }) }), {
+    min: 1,
+    max: LOG_STRETCHES_MAX,
+  }),
+});
+
+/** Tags in a question: filled up to one of these, so that how much is looked for shows roughly. */
+export const QUESTION_TAGS = [512, 1024, 2048, 4096] as const;
+const textLengthOf = (tags: number): number => Math.ceil((tags * SEARCH_TAG_BYTES * 4) / 3);
+
+/** `tags`: one behind the other, in their own order. */
+export const tagsRequestSchema = object({
+  patient: hex32,
+  tags: text({
+    pattern: /^[\w-]+$/,
+    max: textLengthOf(QUESTION_TAGS[3]),
+    isGood: ({ length }) => QUESTION_TAGS.some((tags) => length === textLengthOf(tags)),
+  }),
+});
+/** A bit for each tag, the lowest first: whether a record of the patient has it. The node's word, not proven. */
+export const tagsFoundSchema = object({ found: base64Url });

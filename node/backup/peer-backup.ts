@@ -1,0 +1,163 @@
+import { concatBytes, toHex, uint64, utf8 } from '#crypto';
+import type { Backend, NodeKeys } from '#crypto';
+import { NetworkError } from '#node/network';
+import { errorCode } from '#node/runtime';
+import type { Clock, Logger } from '#node/runtime';
+import type { Shelf } from '#node/services';
+import type { LedgerStore } from '#storage';
+import { ownBoxes } from './self-sealed-box.ts';
+import type { OwnBoxes } from './self-sealed-box.ts';
+import {
+  decodeGiven,
+  decodeRevisions,
+  decodeSafekeeping,
+  encodeSafekeeping,
+  PAGES,
+} from './peer-backup-messages.ts';
+import type { SafekeepingRequest } from './peer-backup-messages.ts';
+
+/** node | page -> u64 revision | box: what this node keeps for another. */
+const ROOM = 'kept-for';
+const CONTEXT = utf8('safekeeping');
+const ROUND_MS = 60_000;
+/** After a change: others follow it mostly, as when a passphrase replaces another. */
+const SETTLE_MS = 1_000;
+const ASK_TIMEOUT_MS = 20_000;
+
+export interface SafekeepingInit {
+  readonly backend: Backend;
+  readonly keys: NodeKeys;
+  readonly rows: Pick<LedgerStore, 'get' | 'write'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly connected: () => readonly Uint8Array[];
+  /** So many others have to be asked before a page that they do not have counts as new. */
+  readonly othersNeeded: () => number;
+  /** One request of the safekeeping protocol. */
+  readonly ask: (node: Uint8Array, request: SafekeepingRequest, signal: AbortSignal) => Promise<Uint8Array>;
+  /** Refuses when so much does not fit on the disk. */
+  readonly require: (bytes: number) => Promise<void>;
+}
+
+/** Has the other institutions keep what this one alone has, sealed for this node's own key, and keeps the same for them. */
+export class Safekeeping {
+  readonly #init: SafekeepingInit;
+  /** Signed by this node itself: another can give an older page, and none that it made. */
+  readonly #boxes: OwnBoxes;
+  readonly #stopping = new AbortController();
+  #shelf: Shelf | undefined;
+  #isSettled = false;
+  #hasRestored = false;
+  #cancel: (() => void) | undefined;
+  #round: Promise<void> = Promise.resolve();
+
+  constructor(init: SafekeepingInit) {
+    this.#init = init;
+    this.#boxes = ownBoxes(init);
+  }
+
+  /** Whether something came back that this disk had lost. */
+  get hasRestored(): boolean {
+    return this.#hasRestored;
+  }
+
+  /** Begins to look after a shelf: `changed` is to be called after each change, `end` before it is closed. */
+  keep(shelf: Shelf): { changed(): void; end(): void } {
+    this.#shelf = shelf;
+    this.#after(0);
+    return { changed: () => this.#after(SETTLE_MS), end: () => void (this.#shelf = undefined) };
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    this.#cancel?.();
+    await this.#round;
+  }
+
+  /** Answers a member. @throws NetworkError `malformed` */
+  async answer(from: Uint8Array, bytes: Uint8Array): Promise<Uint8Array> {
+    const request = decodeSafekeeping(bytes);
+    const { rows } = this.#init;
+    switch (request.kind) {
+      case 'revisions': {
+        const kept = Array.from({ length: PAGES }, (_, page) => {
+          return rows.get(ROOM, keyOf(from, page))?.slice(0, 8) ?? uint64(0);
+        });
+        return encodeSafekeeping({ revisions: concatBytes(...kept) });
+      }
+      case 'give':
+        return encodeSafekeeping({
+          box: rows.get(ROOM, keyOf(from, request.page))?.slice(8) ?? new Uint8Array(0),
+        });
+      case 'keep': {
+        const { page, revision, box } = request;
+        await this.#init.require(box.length);
+        rows.write([[ROOM, keyOf(from, page), concatBytes(uint64(revision), box)]]);
+        return encodeSafekeeping({});
+      }
+    }
+  }
+
+  #after(ms: number): void {
+    if (this.#stopping.signal.aborted) return;
+    this.#cancel?.();
+    this.#cancel = this.#init.clock.setTimeout(() => {
+      this.#round = this.#round.then(() => this.#work());
+    }, ms);
+  }
+
+  async #work(): Promise<void> {
+    const { connected, othersNeeded } = this.#init;
+    const asked = await Promise.all(connected().map(async (node) => this.#compare(node)));
+    if (this.#stopping.signal.aborted) return;
+    if (!this.#isSettled && asked.filter(Boolean).length >= othersNeeded()) {
+      this.#isSettled = true;
+      this.#shelf?.settle();
+      this.#after(0);
+    } else this.#after(this.#isSettled ? ROUND_MS : SETTLE_MS);
+  }
+
+  /** Brings what is newer here to one other, and takes what is newer there. Gives whether it has answered. */
+  async #compare(node: Uint8Array): Promise<boolean> {
+    const { ask, logger } = this.#init;
+    const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(ASK_TIMEOUT_MS)]);
+    try {
+      const theirs = decodeRevisions(await ask(node, { kind: 'revisions' }, signal));
+      let taken = 0;
+      for (const [page, revision] of theirs.entries()) {
+        const own = this.#shelf?.revisionOf(page);
+        if (own === undefined || this.#shelf === undefined) return false;
+        if (revision > own) {
+          const box = decodeGiven(await ask(node, { kind: 'give', page }, signal));
+          this.#shelf?.merge(page, revision, this.#boxes.open(contextOf(page, revision), box));
+          this.#hasRestored = true;
+          taken += 1;
+        } else if (own > revision && this.#isSettled) {
+          await ask(
+            node,
+            {
+              kind: 'keep',
+              page,
+              revision: own,
+              box: this.#boxes.seal(contextOf(page, own), this.#shelf.read(page)),
+            },
+            signal,
+          );
+        }
+      }
+      if (taken > 0) logger.warn({ peer: toHex(node), pages: taken }, 'accounts-restored');
+      return true;
+    } catch (error) {
+      if (this.#stopping.signal.aborted) return false;
+      // An earlier release keeps nothing for others.
+      if (error instanceof NetworkError && error.code === 'refused') return true;
+      logger.warn({ peer: toHex(node), code: errorCode(error) }, 'accounts-wait');
+      return false;
+    }
+  }
+}
+
+const keyOf = (node: Uint8Array, page: number): Uint8Array => concatBytes(node, Uint8Array.of(page));
+
+const contextOf = (page: number, revision: number): Uint8Array =>
+  concatBytes(CONTEXT, Uint8Array.of(page), uint64(revision));

@@ -1,0 +1,390 @@
+import { ConsensusError, quorum } from '#consensus';
+import type { Block, CommitCertificate } from '#consensus';
+import {
+  blockHashOf,
+  CatchUp,
+  commitCertificateOf,
+  encodeEvidence,
+  PbftCore,
+  qbftRules,
+  votesOf,
+} from '#consensus/pbft';
+import type { BlockBody, Certificate, Effect, Event, Outward, Proposal, Rules } from '#consensus/pbft';
+import { fromHex, toHex } from '#crypto';
+import { breathe } from '../runtime/clock.ts';
+import { HeadStatements } from './head-statements.ts';
+import { Inbox } from './inbox.ts';
+import type { Input } from './inbox.ts';
+import { VoteJournal } from './vote-journal.ts';
+import { ConsensusPeers } from './peers.ts';
+import type { ConsensusDriver, ConsensusPorts, DriverStatus, Freshness, OpenBlock } from './ports.ts';
+import { buildProposal, judgeProposal } from './proposals.ts';
+import { Seats } from './validator-index.ts';
+import { verifyCertified } from './block-server.ts';
+import type { CertifiedBytes } from './messages.ts';
+import { ForkWatch } from '../evidence/fork-detector.ts';
+import type { Fork } from '../evidence/fork-detector.ts';
+import { errorCode } from '../runtime/logger.ts';
+import { OwnPast } from './double-sign-guard.ts';
+import { VoteSigning } from './vote-signing.ts';
+
+/** T0 of the round timer, and the first pause before stored bytes are repeated. */
+export const ROUND_TIMEOUT_MS = 1_000;
+export const RESEND_MS = 500;
+/** Head statements and a look at the clock. */
+export const HEARTBEAT_TICK_MS = 1_000;
+
+/** Makes the driver of one node; nothing happens before `start`. */
+export function createConsensusDriver(ports: ConsensusPorts): ConsensusDriver {
+  return new Driver(ports);
+}
+
+/**
+ * Turns the core's effects into I/O. One loop: every input that waits is stepped, one group sync brings the votes to
+ * disk, and only then does anything leave. While the disk works, inputs gather for the next group.
+ */
+class Driver implements ConsensusDriver {
+  readonly failure: Promise<unknown>;
+  readonly #ports: ConsensusPorts;
+  readonly #seats: Seats;
+  readonly #rules: Rules;
+  readonly #heads: HeadStatements;
+  readonly #catchUp: CatchUp;
+  readonly #votes: VoteJournal;
+  readonly #past: OwnPast;
+  readonly #signing: VoteSigning;
+  readonly #inbox = new Inbox();
+  readonly #timers = new Map<string, () => void>();
+  readonly #onCommit: ((block: Block, certificate: CommitCertificate) => void)[] = [];
+  readonly #onLock: ((block: Block) => void)[] = [];
+  readonly #forks: ForkWatch;
+  readonly #onEvidence: ((evidence: Uint8Array, validator: Uint8Array) => void)[] = [];
+  #fail: (cause: unknown) => void = () => undefined;
+  #core: PbftCore<BlockBody> | undefined;
+  #peers: ConsensusPeers | undefined;
+  #outbox: Outward<BlockBody>[] = [];
+  #looping = false;
+  #running: Promise<void> | undefined;
+  #isOutdated = false;
+  #state: 'new' | 'running' | 'stopped' = 'new';
+
+  constructor(ports: ConsensusPorts) {
+    const { roundTimeoutMs = ROUND_TIMEOUT_MS } = ports;
+    this.#ports = ports;
+    this.#seats = new Seats(ports);
+    this.#rules = qbftRules({ roundTimeoutMs, resendMs: RESEND_MS });
+    this.#heads = new HeadStatements(ports, this.#seats);
+    this.#forks = new ForkWatch(ports);
+    this.#catchUp = new CatchUp(this.#seats.self, this.#seats.voters());
+    this.#votes = new VoteJournal(ports);
+    this.#signing = new VoteSigning(ports);
+    const parts = { ports, seats: this.#seats, heads: this.#heads, catchUp: this.#catchUp };
+    this.#past = new OwnPast({ ...parts, votes: this.#votes });
+    this.failure = new Promise((resolve) => (this.#fail = resolve));
+  }
+
+  async start(): Promise<void> {
+    const { application, clock, transport } = this.#ports;
+    if (this.#state !== 'new') throw new ConsensusError('stopped', 'a driver starts once');
+    const records = await this.#past.open();
+    this.#state = 'running';
+    const { height, hash } = application.head();
+    const head = { height, hash: blockHashOf(hash) };
+    this.#core = new PbftCore(this.#rules, { ...this.#seats.seatAt(height + 1), head, records });
+    this.#peers = new ConsensusPeers({
+      ports: this.#ports,
+      seats: this.#seats,
+      rules: this.#rules,
+      core: this.#core,
+      heads: this.#heads,
+      forks: this.#forks,
+      catchUp: this.#catchUp,
+      past: this.#past,
+      signing: this.#signing,
+      timers: this.#timers,
+      step: (event) => this.#step(event),
+      look: () => this.#look(),
+      takeRange: (from, blocks) => this.#takeRange(from, blocks),
+      queueRange: (from, blocks) => this.#push({ kind: 'range', from, blocks }),
+    });
+    this.#catchUp.reached(height, clock.now());
+    transport.onMessage((id, bytes) => {
+      const from = this.#seats.numberOf(id);
+      if (from !== undefined && from !== this.#seats.self) this.#push({ kind: 'wire', from, bytes });
+    });
+    this.#push({ kind: 'tick' });
+    this.#push({ kind: 'event', event: { kind: 'start' } });
+  }
+
+  async stop(): Promise<void> {
+    this.#state = 'stopped';
+    this.#inbox.clear();
+    await this.#running;
+    // Last: a commit that was under way may have set one, which would send into a network that is gone.
+    for (const cancel of this.#timers.values()) cancel();
+  }
+
+  notifyWork(from?: Uint8Array): void {
+    if (from !== undefined) this.#peers?.waits(from);
+    if (this.#peers?.hasWork()) this.#event({ kind: 'work' });
+  }
+
+  status(): DriverStatus {
+    const core = this.#core?.status();
+    return {
+      height: this.#ports.application.head().height,
+      round: core?.round ?? 0,
+      phase: core?.phase ?? 'idle',
+      syncing: this.#catchUp.isBehind(),
+      abstains: core?.abstains ?? true,
+      recalls: this.#past.silentThrough() !== undefined,
+      othersAheadMs: this.#heads.clockOffsetMs(),
+      lastSeen: this.#heads.lastSeen(),
+    };
+  }
+
+  freshness(): Freshness {
+    return this.#heads.freshness();
+  }
+
+  openBlock(): OpenBlock | undefined {
+    const core = this.#core?.status();
+    if (core === undefined || core.abstains || core.round > 0) return undefined;
+    const height = core.phase === 'idle' || core.phase === 'proposing' ? core.height : core.height + 1;
+    const validators = this.#seats.setAt(height);
+    const proposer = validators?.[this.#rules.proposerOf(height, 0, validators.length)];
+    return proposer && { height, proposer: proposer.id, isNear: core.phase !== 'preparing' };
+  }
+
+  onLock(listener: (block: Block) => void): void {
+    this.#onLock.push(listener);
+  }
+
+  onCommit(listener: (block: Block, certificate: CommitCertificate) => void): void {
+    this.#onCommit.push(listener);
+  }
+
+  onEvidence(listener: (evidence: Uint8Array, validator: Uint8Array) => void): void {
+    this.#onEvidence.push(listener);
+  }
+
+  onFork(listener: (fork: Fork) => void): void {
+    this.#forks.onFork(listener);
+  }
+
+  #push(input: Input): void {
+    if (this.#state !== 'running') return;
+    this.#inbox.push(input);
+    if (this.#looping) return;
+    this.#looping = true;
+    this.#running = this.#run();
+  }
+
+  async #run(): Promise<void> {
+    try {
+      while (this.#state === 'running' && (!this.#inbox.isEmpty || this.#outbox.length > 0)) {
+        this.#stepWaiting();
+        if (this.#past.hasNews) await this.#past.remember();
+        if (this.#votes.isDirty) await this.#votes.sync();
+        const outward = this.#outbox;
+        this.#outbox = [];
+        for (const effect of outward) {
+          if (this.#isStopped()) return;
+          const pending = this.#perform(effect);
+          if (pending !== undefined) await pending;
+        }
+      }
+    } catch (error) {
+      // a disk that failed, or a quorum that disagrees with us: never sign again
+      this.#state = 'stopped';
+      for (const cancel of this.#timers.values()) cancel();
+      this.#ports.logger.error({ code: errorCode(error) }, 'consensus-stopped');
+      this.#fail(error);
+    } finally {
+      this.#looping = false;
+    }
+  }
+
+  #isStopped(): boolean {
+    return this.#state === 'stopped';
+  }
+
+  /** A decided block goes to disk before anything after it is looked at. */
+  #stepWaiting(): void {
+    while (!this.#isDeciding()) {
+      const input = this.#inbox.shift();
+      if (input === undefined) return;
+      if (input.kind === 'event') this.#step(input.event);
+      else if (input.kind === 'tick') this.#tick();
+      else if (input.kind === 'range') this.#takeRange(input.from, input.blocks);
+      else this.#peers?.receive(input.from, input.bytes);
+    }
+  }
+
+  #isDeciding(): boolean {
+    return this.#outbox.some((effect) => effect.kind === 'decided');
+  }
+
+  #step(event: Event<BlockBody>): void {
+    for (const effect of this.#core?.step(event) ?? []) {
+      if (effect.kind === 'persist') this.#votes.append(effect.record);
+      else if (effect.kind === 'sign')
+        this.#step({ kind: 'signed', message: this.#signing.sign(effect.draft) });
+      else this.#outbox.push(effect);
+    }
+  }
+
+  /** Gives a promise where it takes time. */
+  #perform(effect: Outward<BlockBody>): Promise<void> | void {
+    switch (effect.kind) {
+      case 'send': {
+        const { kind, height, hash } = effect.message.vote;
+        const locked = kind === 'commit' && hash !== null ? this.#core?.bodyOf(height, hash) : undefined;
+        // Before the vote: what is for the next proposer is to be there when this block is decided.
+        if (locked !== undefined) for (const listener of this.#onLock) listener(locked.body.block);
+        return this.#peers?.vote(effect.to, effect.message);
+      }
+      case 'timer':
+        return this.#setTimer(effect);
+      case 'build':
+        return this.#build(effect);
+      case 'validate':
+        return this.#validate(effect);
+      case 'needBlock':
+        return this.#peers?.send('all', { kind: 'need', height: effect.height, hash: fromHex(effect.hash) });
+      case 'decided':
+        return this.#commit(effect.block, effect.certificate);
+      case 'evidence': {
+        const { height, validator } = effect.first;
+        const accused = this.#seats.setAt(height)?.[validator]?.id ?? new Uint8Array(32);
+        this.#ports.logger.warn({ validator: toHex(accused), vote: effect.first.kind }, 'equivocation');
+        const evidence = encodeEvidence(effect.first, effect.second);
+        for (const listener of this.#onEvidence) listener(evidence, accused);
+        return;
+      }
+      case 'answer': {
+        const to = this.#seats.peerAt(effect.height, effect.validator);
+        return to === undefined ? undefined : this.#peers?.answer(to, effect.height, 1);
+      }
+      case 'syncFrom': {
+        const peer = this.#seats.peerAt(effect.height, effect.validator);
+        if (peer !== undefined) this.#catchUp.claim(peer, effect.height - 1);
+        this.#look();
+      }
+    }
+  }
+
+  async #build({ height, round }: Effect<BlockBody> & { kind: 'build' }): Promise<void> {
+    const block = this.#peers?.hasWork(round) ? await buildProposal(this.#ports) : null;
+    this.#event({ kind: 'built', height, round, block });
+  }
+
+  async #validate(effect: Effect<BlockBody> & { kind: 'validate' }): Promise<void> {
+    const { hash, height, body } = effect.block;
+    const proposer = this.#rules.proposerOf(height, effect.round, this.#seats.seatAt(height).validatorCount);
+    const fresh = effect.fresh ? { proposer, roundMs: this.#rules.roundTimeoutMs(effect.round) } : undefined;
+    const verdict = await judgeProposal(this.#ports, body.block, fresh);
+    if (!verdict.ok) this.#ports.logger.warn({ height, code: verdict.code }, 'proposal-refused');
+    this.#event({ kind: 'validated', height, hash, ok: verdict.ok });
+  }
+
+  async #commit(proposal: Proposal<BlockBody>, certificate: Certificate): Promise<void> {
+    const { application, clock } = this.#ports;
+    const { block, bytes } = proposal.body;
+    // Right or wrong, this program can not say: what is on its disk stays as it is.
+    if (!application.knowsRules()) return;
+    const verdict = await application.validate(block, true);
+    if (!verdict.ok) throw new ConsensusError('state-diverged', `height ${proposal.height}: ${verdict.code}`);
+    const n = this.#seats.seatAt(proposal.height).validatorCount;
+    const commitCertificate = commitCertificateOf(certificate, n, quorum(n));
+    await application.commit(block, commitCertificate, bytes);
+    await this.#votes.committed();
+    this.#catchUp.reached(proposal.height, clock.now());
+    this.#catchUp.setVoters(this.#seats.voters());
+    const next = this.#seats.seatAt(proposal.height + 1);
+    // Before the core begins the next height: it may have votes for it that it would answer at once.
+    if (!application.knowsRules()) this.#step({ kind: 'abstain', on: true });
+    this.#step({ kind: 'committed', height: proposal.height, hash: proposal.hash, next });
+    this.#look();
+    if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
+    for (const listener of this.#onCommit) listener(block, commitCertificate);
+    await this.#peers?.committed(proposal.height, certificate.round);
+    if (this.#inbox.isInRange) await breathe(clock);
+  }
+
+  #event(event: Event<BlockBody>): void {
+    this.#push({ kind: 'event', event });
+  }
+
+  #setTimer(effect: Effect<BlockBody> & { kind: 'timer' }): void {
+    const { height, round } = effect;
+    const event: Event<BlockBody> =
+      effect.name === 'round'
+        ? { kind: 'timeout', height, round }
+        : { kind: 'resend', height, round, count: effect.count };
+    this.#timers.get(effect.name)?.();
+    this.#timers.set(
+      effect.name,
+      this.#ports.clock.setTimeout(() => this.#event(event), effect.afterMs),
+    );
+  }
+
+  /** Says where this node is, and looks whether the network is elsewhere or a heartbeat block is due. */
+  #tick(): void {
+    this.#peers?.announce();
+    this.#past.tick();
+    this.#look();
+    this.#heads.compareClocks();
+    if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
+    this.#timers.set(
+      'tick',
+      this.#ports.clock.setTimeout(() => this.#push({ kind: 'tick' }), HEARTBEAT_TICK_MS),
+    );
+  }
+
+  /** Is this node where the network is? If not, it asks for blocks and stays silent. */
+  #look(): void {
+    const { application, clock } = this.#ports;
+    if (!application.knowsRules()) return this.#waitForRelease();
+    this.#step({ kind: 'abstain', on: this.#past.isSilent() || this.#catchUp.isBehind() });
+    // While what was given is still being taken, asking for the rest would bring it again after every block of it.
+    const request = this.#inbox.isInRange ? undefined : this.#catchUp.next(clock.now());
+    if (request !== undefined) this.#peers?.send(request.validator, { kind: 'sync', from: request.from });
+  }
+
+  /** The members went on to rules that this program does not know: it signs nothing and asks for nothing, and says so once. */
+  #waitForRelease(): void {
+    this.#step({ kind: 'abstain', on: true });
+    if (this.#isOutdated) return;
+    this.#isOutdated = true;
+    this.#ports.logger.error({ height: this.#ports.application.head().height }, 'rules-unknown-not-voting');
+  }
+
+  /** One block after the other: the next is checked when the one before is committed. */
+  #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
+    for (const [position, item] of blocks.entries()) {
+      if (this.#isDeciding()) {
+        this.#inbox.putBack({ kind: 'range', from, blocks: blocks.slice(position) });
+        return;
+      }
+      const certified = verifyCertified(this.#ports, item);
+      if (certified === 'held') continue;
+      const { height, hash } = this.#ports.application.head();
+      if (certified !== undefined && certified.proposal.height <= height) {
+        this.#forks.compare(item, certified);
+        continue;
+      }
+      const next =
+        certified?.proposal.height === height + 1 && certified.proposal.parent === blockHashOf(hash);
+      if (certified === undefined || !next) {
+        this.#peers?.refuse(from, 'sync-refused');
+        // A certified block on another parent than our head: the fork is at our height or below.
+        const at = certified === undefined ? undefined : this.#forks.ask(from, height);
+        if (at !== undefined && at > 0) this.#peers?.send(from, { kind: 'sync', from: at });
+        return this.#catchUp.failed(from, this.#ports.clock.now());
+      }
+      const certificate = votesOf(certified.certificate, this.#seats.seatAt(height + 1).validatorCount);
+      this.#step({ kind: 'certified', block: certified.proposal, certificate });
+    }
+  }
+}

@@ -1,0 +1,288 @@
+import { CryptoError, toHex } from '#crypto';
+import { bodyMatchesHeader, ConsensusError, decodeCertificate } from '#consensus';
+import { blockHashOf, decodeMessage, decodeProposal, encodeMessage, verifyMessage } from '#consensus/pbft';
+import type { BlockBody, CatchUp, Event, Message, PbftCore, Rules, SignedVote } from '#consensus/pbft';
+import { AwaitedBlocks } from './empty-block-requests.ts';
+import type { HeadStatements } from './head-statements.ts';
+import type { ConsensusPorts } from './ports.ts';
+import { Reserve, RESERVE_BLOCK_BYTES_MAX } from './standby-validators.ts';
+import type { OwnPast } from './double-sign-guard.ts';
+import type { Seats } from './validator-index.ts';
+import { ANSWER_INTERVAL_MS, BlockServer } from './block-server.ts';
+import type { ForkWatch } from '../evidence/fork-detector.ts';
+import { decodeWire, encodeWire } from './messages.ts';
+import type { CertifiedBytes, WireMessage } from './messages.ts';
+import { errorCode } from '../runtime/logger.ts';
+import type { VoteSigning } from './vote-signing.ts';
+
+/** A validator silent for longer is told at once what it missed when it is heard again. */
+const SILENT_MS = 3_000;
+/** Whoever votes for a block that is decided mostly has it a moment later; who stays there is given it after one to two of these. */
+const LATE_VOTER_MS = 50;
+
+/** The last vote that came too early to be kept. */
+interface Dropped {
+  readonly from: number;
+  readonly height: number;
+}
+
+export interface PeersInit {
+  readonly ports: ConsensusPorts;
+  readonly seats: Seats;
+  readonly rules: Rules;
+  readonly core: PbftCore<BlockBody>;
+  readonly heads: HeadStatements;
+  readonly catchUp: CatchUp;
+  readonly forks: ForkWatch;
+  readonly past: OwnPast;
+  readonly signing: VoteSigning;
+  /** Those of the driver, which cancels them when it stops. */
+  readonly timers: Map<string, () => void>;
+  /** Where verified events go. */
+  step(event: Event<BlockBody>): void;
+  /** Acts on what peers have claimed. */
+  look(): void;
+  /** Blocks to be checked and committed one by one. */
+  takeRange(from: number, blocks: readonly CertifiedBytes[]): void;
+  /** The same, when their turn has come. */
+  queueRange(from: number, blocks: readonly CertifiedBytes[]): void;
+}
+
+/** The conversation with the other nodes, by their numbers: bytes to verified events, requests to answers. */
+export class ConsensusPeers {
+  readonly #init: PeersInit;
+  readonly #server: BlockServer;
+  readonly #awaited: AwaitedBlocks;
+  readonly #reserve: Reserve;
+  /** At most one of each peer. */
+  readonly #early = new Map<number, { readonly height: number; readonly block: CertifiedBytes }>();
+  #dropped: Dropped = { from: 0, height: 0 };
+  readonly #refused = new Map<number, number>();
+  /** Who voted for the newest block when it was decided here, and has not been heard of at the next height. */
+  readonly #late = new Map<number, { readonly height: number; readonly hasWaited: boolean }>();
+
+  constructor(init: PeersInit) {
+    this.#init = init;
+    this.#server = new BlockServer(init.ports);
+    this.#awaited = new AwaitedBlocks(init.ports);
+    this.#reserve = new Reserve({
+      ...init,
+      clock: init.ports.clock,
+      send: (to, bytes) => this.#post(to, bytes),
+    });
+  }
+
+  /** Something waits in the ledger, or somebody for a block, be it empty: above round 0 that is sure. */
+  hasWork(round = 0): boolean {
+    return round > 0 || this.#awaited.hasWork();
+  }
+
+  /** Tells the others where this node is and, should it not vote yet, above which block it will. */
+  announce(): void {
+    const { heads, past, ports, seats } = this.#init;
+    if (seats.seatAt(ports.application.head().height + 1).self < 0) return;
+    this.send('all', { kind: 'head', statement: heads.own() });
+    const height = past.silentThrough();
+    if (typeof height === 'number') this.send('all', { kind: 'await', height });
+  }
+
+  send(to: number | 'all', message: WireMessage): void {
+    const bytes = encodeWire(message);
+    if (to === 'all') this.#init.ports.transport.broadcast(bytes);
+    else this.#post(to, bytes);
+  }
+
+  /** A message of the core, to a validator by its place at the height of the vote. */
+  vote(to: number | 'all', message: Message<BlockBody>): void {
+    const { ports, seats } = this.#init;
+    const { vote } = message;
+    const wire = { kind: 'vote', message: encodeMessage(message) } as const;
+    if (to !== 'all') return this.#post(seats.peerAt(vote.height, to), encodeWire(wire));
+    const reserve =
+      message.kind === 'pre-prepare' ? this.#reserve.choose(vote, message.block.body.bytes.length) : [];
+    const bytes = encodeWire({ ...wire, reserve });
+    const left = this.#reserve.withhold(vote, bytes).map((peer) => seats.idOf(peer));
+    ports.transport.broadcast(
+      bytes,
+      left.filter((id) => id !== undefined),
+    );
+  }
+
+  /** This member has handed over a transaction, and waits for its block. */
+  waits(id: Uint8Array): void {
+    const peer = this.#init.seats.numberOf(id);
+    if (peer !== undefined) this.#reserve.waits(peer);
+  }
+
+  /** The newest block was decided in this round and is on the disk. */
+  async committed(height: number, round: number): Promise<void> {
+    if (this.#dropped.height === height + 1) this.#askLater(this.#dropped);
+    for (const [from, early] of this.#early) {
+      if (early.height > height + 1) continue;
+      this.#early.delete(from);
+      this.#init.queueRange(from, [early.block]);
+    }
+    const reserve = this.#reserve.decided(height, round);
+    const block = reserve.length === 0 ? undefined : this.#init.ports.application.blockAt(height);
+    if (block === undefined) return;
+    // After the answers to those who wait here.
+    await new Promise((resolve) => process.nextTick(resolve));
+    for (const peer of reserve) this.send(peer, { kind: 'range', blocks: [block] });
+  }
+
+  /** Votes that were dropped do not come again, and nothing else would say before the next tick that their block is decided. */
+  #askLater({ from, height }: Dropped): void {
+    const { core, ports, timers } = this.#init;
+    const ask = (): void => {
+      if (core.status().height === height) this.send(from, { kind: 'sync', from: height });
+    };
+    timers.get('dropped')?.();
+    timers.set('dropped', ports.clock.setTimeout(ask, ANSWER_INTERVAL_MS));
+  }
+
+  /** The block for the reserve comes unasked, and may overtake the one before it. */
+  #takeRange(from: number, blocks: readonly CertifiedBytes[]): void {
+    const { catchUp, core, takeRange } = this.#init;
+    const [block] = blocks;
+    if (block === undefined || blocks.length > 1 || block.block.length > RESERVE_BLOCK_BYTES_MAX)
+      return takeRange(from, blocks);
+    const { height } = decodeCertificate(block.certificate);
+    if (height <= core.status().height) return takeRange(from, blocks);
+    catchUp.claim(from, height);
+    this.#early.set(from, { height, block });
+  }
+
+  #post(to: number | undefined, bytes: Uint8Array): void {
+    const { ports, seats } = this.#init;
+    const id = to === undefined ? undefined : seats.idOf(to);
+    if (id === undefined) return;
+    try {
+      ports.transport.send(id, bytes);
+    } catch (error) {
+      // Whoever left a moment ago is no member any more, and needs no answer: it must not stop this node.
+      if (errorCode(error) !== 'unknown-peer') throw error;
+    }
+  }
+
+  /** Block and certificate of a height to one that still works on it. */
+  answer(to: number, height: number, count: number): void {
+    const blocks = this.#server.range(to, height, count);
+    if (blocks !== undefined) this.send(to, { kind: 'range', blocks });
+  }
+
+  /** Every block has a last vote, and hardly ever is it from one who lacks the block: that one is still there a moment later. */
+  #answerLater(from: number, height: number): void {
+    const { ports, timers } = this.#init;
+    this.#late.set(from, { height, hasWaited: false });
+    if (timers.has('late')) return;
+    const look = (): void => {
+      timers.delete('late');
+      for (const [peer, { height: missed, hasWaited }] of this.#late) {
+        if (!hasWaited) this.#late.set(peer, { height: missed, hasWaited: true });
+        else if (this.#late.delete(peer)) this.answer(peer, missed, 1);
+      }
+      if (this.#late.size > 0) timers.set('late', ports.clock.setTimeout(look, LATE_VOTER_MS));
+    };
+    timers.set('late', ports.clock.setTimeout(look, LATE_VOTER_MS));
+  }
+
+  /** What a peer sent. Anything malformed or unverifiable is dropped and counted in the log. */
+  receive(from: number, bytes: Uint8Array): void {
+    try {
+      this.#take(from, decodeWire(bytes));
+    } catch (error) {
+      // only what the bytes did wrong; a journal that fails on the way must stop the node
+      if (!(error instanceof ConsensusError || error instanceof CryptoError)) throw error;
+      this.refuse(from, error.code);
+    }
+  }
+
+  #take(from: number, message: WireMessage): void {
+    const { heads, catchUp, forks, step } = this.#init;
+    switch (message.kind) {
+      case 'vote':
+        return this.#takeVote(from, message.message, message.reserve);
+      case 'head': {
+        const silentMs = heads.hear(from, message.statement);
+        const validator = this.#init.seats.indexAt(this.#init.core.status().height, from);
+        // Whoever joined since is no validator to a node that is far behind, but has the blocks it wants.
+        if (silentMs === undefined && validator >= 0) return;
+        catchUp.claim(from, message.statement.height);
+        const doubtful = forks.heard(from, message.statement);
+        if (doubtful !== undefined) this.send(from, { kind: 'sync', from: doubtful });
+        if (silentMs !== undefined && silentMs > SILENT_MS && validator >= 0)
+          step({ kind: 'returned', validator });
+        return;
+      }
+      case 'sync':
+        return this.answer(from, message.from, Number.POSITIVE_INFINITY);
+      case 'range':
+        return this.#takeRange(from, message.blocks);
+      case 'need':
+        return this.#giveBody(from, message.height, message.hash);
+      case 'body': {
+        const block = decodeProposal(message.block);
+        if (bodyMatchesHeader(block.body.block)) step({ kind: 'block', block });
+        return;
+      }
+      case 'await': {
+        if (this.#init.seats.indexAt(this.#init.core.status().height, from) < 0) return;
+        this.#awaited.wish(from, message.height);
+        if (this.hasWork()) step({ kind: 'work' });
+      }
+    }
+  }
+
+  /**
+   * A vote counts only from its signer's own link, but for those of this node itself, which any peer may show it; one for
+   * a height long committed is answered unread.
+   */
+  #takeVote(from: number, bytes: Uint8Array, reserve?: readonly number[]): void {
+    const { core, past, seats, signing, step } = this.#init;
+    const message = decodeMessage(bytes);
+    const { height, validator } = message.vote;
+    const behind = core.status().height - height;
+    if (behind > 1) return this.answer(from, height, 1);
+    if (behind === 1) return this.#answerLater(from, height);
+    this.#late.delete(from);
+    const set = seats.setAt(height);
+    if (set === undefined) return this.#takeFarVote(from, message.vote);
+    const own = past.isOwn(message.vote);
+    if (seats.indexAt(height, from) !== validator && !own) return;
+    const verified = verifyMessage(message, signing.verifier(set));
+    if (verified === undefined) return this.refuse(from, 'unverified');
+    if (own) return this.#recall(verified.vote);
+    if (reserve !== undefined) this.#reserve.follow(verified.vote, reserve);
+    step({ kind: 'message', message: verified });
+  }
+
+  #recall(vote: SignedVote): void {
+    if (this.#init.past.recalled(vote)) this.#init.step({ kind: 'abstain', on: true });
+  }
+
+  /** A vote for a height whose set this node does not know yet: a claim of whoever sends it, or its own from a past it lost. */
+  #takeFarVote(from: number, vote: SignedVote): void {
+    const { catchUp, ports, signing } = this.#init;
+    catchUp.claim(from, vote.height - 1);
+    this.#dropped = { from, height: vote.height };
+    if (signing.isSignedBy(vote, ports.identity.publicKey)) this.#recall(vote);
+    this.#init.look();
+  }
+
+  /** Refusals are logged each time their number doubles: a peer that floods does not also fill the disk. */
+  refuse(from: number, code: string): void {
+    const count = (this.#refused.get(from) ?? 0) + 1;
+    this.#refused.set(from, count);
+    const peer = this.#init.seats.idOf(from);
+    if (peer === undefined || !Number.isInteger(Math.log2(count))) return;
+    this.#init.ports.logger.warn({ peer: toHex(peer), code, count }, 'message-refused');
+  }
+
+  #giveBody(to: number, height: number, hash: Uint8Array): void {
+    const { core, ports } = this.#init;
+    if (!this.#server.mayAnswer(`${to}/body`)) return;
+    const held =
+      core.bodyOf(height, blockHashOf(hash))?.body.bytes ?? ports.application.blockAt(height)?.block;
+    if (held !== undefined) this.send(to, { kind: 'body', block: held });
+  }
+}

@@ -1,0 +1,128 @@
+import { concatBytes, fromHex, toHex, uint64 } from '#crypto';
+import { hashHeader } from '#consensus';
+import { restoreState } from '#consensus/ledger';
+import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
+import { decodeEnd, encodeEnd, linesOf, NO_LINES, withLine } from '#client/sdk';
+import type { LedgerStore, PrivateRow } from '#storage';
+import { ChainRows } from './chain-indexer.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { LastHeights } from '../ledger/height-ring-buffer.ts';
+import type { Logger } from '../runtime/logger.ts';
+import { blockIn } from '../ledger/block-cache.ts';
+
+const NAME = 'directory';
+/** list | position -> hash over the lines before it | line. */
+const LINES = 'directory-lines';
+/** list -> its end. */
+const ENDS = 'directory-ends';
+/** What the lists are made with, see `Memory`. */
+const MEMORY = 'directory-memory';
+
+const DIGEST_BYTES = 32;
+/** Blocks whose lists are known in the form that they had then: other nodes may be some behind. */
+const VERSIONS_MAX = 16;
+
+/** All lists as they are after a block. */
+export interface DirectoryVersion {
+  readonly height: number;
+  readonly blockHash: Uint8Array;
+  /** Ends of lists by list, as a map with root and proofs. */
+  readonly ends: LedgerState;
+}
+
+export interface DirectoryListsInit {
+  store: Pick<LedgerStore, 'blockAt' | 'get' | 'list' | 'writeSoon'>;
+  clock: Clock;
+  logger: Logger;
+  height(): number;
+  decode(wire: Uint8Array): DecodedTransaction;
+}
+
+/**
+ * Lists of people and of what was decided about them, which the ledger's state does not have. They only grow, and every node
+ * makes the same of the same blocks.
+ */
+export class DirectoryLists {
+  readonly #init: DirectoryListsInit;
+  readonly #rows: ChainRows;
+  readonly #versions = new LastHeights<DirectoryVersion>(VERSIONS_MAX);
+  #newest: DirectoryVersion;
+  /** The block whose rows are being written, and the ends that it changed. */
+  #next: { blockHash: Uint8Array; ends: PrivateRow[] } = { blockHash: NO_LINES.digest, ends: [] };
+
+  constructor(init: DirectoryListsInit) {
+    this.#init = init;
+    this.#rows = new ChainRows({
+      ...init,
+      name: NAME,
+      rowsOf: ({ block }) => this.#rowsOf(block),
+      written: (height) => this.#remember(height),
+    });
+    const height = this.#rows.through();
+    const found = init.store.blockAt(height);
+    const blockHash = found ? hashHeader(blockIn(found.block).header) : NO_LINES.digest;
+    this.#newest = { height, blockHash, ends: restoreState(init.store.list(ENDS)) };
+  }
+
+  stop(): void {
+    this.#rows.stop();
+  }
+
+  /** At the start, and when something was committed. */
+  wake(): void {
+    this.#rows.wake();
+  }
+
+  /** The lists after the newest block; undefined while blocks of long ago are still gone through. */
+  newest(): DirectoryVersion | undefined {
+    return this.#rows.writeOn() ? this.#newest : undefined;
+  }
+
+  /** The lists after one of the newest blocks; undefined for others. */
+  at(height: number): DirectoryVersion | undefined {
+    const newest = this.newest();
+    return newest?.height === height ? newest : this.#versions.at(height);
+  }
+
+  /** Lines `from` to `to`, left out, in order, and the hash over those before them. */
+  read(list: Uint8Array, from: number, to: number): { before: Uint8Array; lines: Uint8Array[] } {
+    const rows: Uint8Array[] = [];
+    for (let at = from; at < to; at += 1) {
+      const row = this.#init.store.get(LINES, lineKey(list, at));
+      if (row === undefined) break;
+      rows.push(row);
+    }
+    const lines = rows.map((row) => row.subarray(DIGEST_BYTES));
+    return { before: rows[0]?.subarray(0, DIGEST_BYTES) ?? NO_LINES.digest, lines };
+  }
+
+  #rowsOf(bytes: Uint8Array): PrivateRow[] {
+    const { store, decode } = this.#init;
+    const { header, transactions } = blockIn(bytes);
+    const remembered = new Map<string, Uint8Array>();
+    const memory = {
+      get: (key: Uint8Array) => remembered.get(toHex(key)) ?? store.get(MEMORY, key),
+      set: (key: Uint8Array, value: Uint8Array) => void remembered.set(toHex(key), value),
+    };
+    const ends = new Map<string, PrivateRow>();
+    const rows: PrivateRow[] = [];
+    for (const { list, line } of linesOf(transactions.map(decode), header, memory)) {
+      const known = ends.get(toHex(list))?.[2] ?? this.#newest.ends.get(list);
+      const end = known ? decodeEnd(known) : NO_LINES;
+      rows.push([LINES, lineKey(list, end.count), concatBytes(end.digest, line)]);
+      ends.set(toHex(list), [ENDS, list, encodeEnd(withLine(end, line))]);
+    }
+    this.#next = { blockHash: hashHeader(header), ends: [...ends.values()] };
+    const memories = [...remembered].map(([key, value]): PrivateRow => [MEMORY, fromHex(key), value]);
+    return [...rows, ...ends.values(), ...memories];
+  }
+
+  #remember(height: number): void {
+    const { blockHash, ends } = this.#next;
+    const changed = ends.map(([, list, end]) => [list, end] as const);
+    this.#newest = { height, blockHash, ends: this.#newest.ends.with(changed) };
+    this.#versions.put(height, this.#newest);
+  }
+}
+
+const lineKey = (list: Uint8Array, position: number): Uint8Array => concatBytes(list, uint64(position));

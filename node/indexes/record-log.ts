@@ -1,0 +1,181 @@
+import { concatBytes, decode, encode, uint64 } from '#crypto';
+import { encodeHeader, transactionPaths } from '#consensus';
+import { readPerson, readsOf } from '#consensus/ledger';
+import type { AnchorBody, DecodedTransaction, LedgerState } from '#consensus/ledger';
+import { committedFields, ERASURES, erasurePlace } from '#client/sdk';
+import type { LaneStretch } from '#client/sdk';
+import type { LedgerStore, PrivateRow } from '#storage';
+import { TO_BE_SCRUBBED } from '../retention/block-retention.ts';
+import { ChainRows } from './chain-indexer.ts';
+import type { Clock } from '../runtime/clock.ts';
+import type { Logger } from '../runtime/logger.ts';
+import { blockIn } from '../ledger/block-cache.ts';
+
+/**
+ * patient | writer | last sequence, counted down -> where the chain has the anchor, see `Place`. Erasures are there as a lane of
+ * nobody's, see `ERASURES`.
+ */
+const LOG = 'record-log';
+/** Bytes of a block: where they begin, and how many they are. */
+type Span = readonly [at: number, length: number];
+/**
+ * Height and the parts of that block, then the transaction's place in it; of one that replaced provisional records, the first
+ * sequence of these: they are passed over.
+ */
+type Place = readonly [
+  height: number,
+  header: Span,
+  transaction: Span,
+  index: number,
+  count: number,
+  path: readonly Uint8Array[],
+  replacedFrom?: number,
+];
+const PLACE_BYTES_MAX = 2048;
+/** With which a list begins in CBOR, and no map: an earlier version wrote the anchors themselves, as maps. */
+const isPlace = (row: Uint8Array): boolean => (row[0] ?? 0) >> 5 === 4;
+
+const SEQUENCE_BYTES = 8;
+const ROWS_AT_ONCE = 64;
+
+export interface RecordLogInit {
+  store: Pick<LedgerStore, 'blockAt' | 'get' | 'range' | 'writeSoon'>;
+  clock: Clock;
+  logger: Logger;
+  state(): LedgerState;
+  height(): number;
+  decode(wire: Uint8Array): DecodedTransaction;
+}
+
+/**
+ * The anchors of every patient, lane by lane, newest first: what a client takes whole to search on its own device. Made
+ * of the committed blocks alone, and made again from them when it is not there.
+ */
+export class RecordLog {
+  readonly #init: RecordLogInit;
+  readonly #rows: ChainRows;
+
+  constructor(init: RecordLogInit) {
+    this.#init = init;
+    this.#rows = new ChainRows({ ...init, name: LOG, rowsOf: (found) => this.#rowsOf(found) });
+  }
+
+  stop(): void {
+    this.#rows.stop();
+  }
+
+  /** At the start, and when something was committed. */
+  wake(): void {
+    this.#rows.wake();
+  }
+
+  /**
+   * Anchors that hold the asked stretches, each newest first, until `bytesMax` are together; at least one, if there is any.
+   * Undefined while blocks of long ago are still gone through.
+   */
+  read(patient: Uint8Array, stretches: readonly LaneStretch[], bytesMax: number): Uint8Array[] | undefined {
+    // What was committed a moment ago is proven in the state already: the log may not be behind it.
+    if (!this.#rows.writeOn()) return undefined;
+    const found: Uint8Array[] = [];
+    let bytes = 0;
+    for (const stretch of stretches) {
+      for (const anchor of this.#anchors(patient, stretch)) {
+        bytes += anchor.length;
+        if (found.length > 0 && bytes > bytesMax) return found;
+        found.push(anchor);
+      }
+    }
+    return found;
+  }
+
+  *#anchors(patient: Uint8Array, { writer, from, to }: LaneStretch): Generator<Uint8Array> {
+    const lane = concatBytes(patient, writer);
+    for (let last = to - 1; last >= from;) {
+      const rows = this.#init.store.range(LOG, lane, ROWS_AT_ONCE, concatBytes(lane, countedDown(last)));
+      for (const [key, row] of rows) {
+        // Passed over: it was replaced by the one before.
+        if (sequenceIn(key) > last) continue;
+        last = sequenceIn(key);
+        if (last < from) return;
+        const place = isPlace(row) ? (decode(row, PLACE_BYTES_MAX) as Place) : undefined;
+        yield place === undefined ? row : this.#anchorAt(place);
+        last = (place?.[6] ?? last) - 1;
+      }
+      if (rows.length < ROWS_AT_ONCE) return;
+    }
+  }
+
+  /** With its proof, as clients take it. */
+  #anchorAt([height, header, transaction, index, count, path]: Place): Uint8Array {
+    const found = this.#init.store.blockAt(height);
+    if (found === undefined) throw new Error(`no block ${height}`);
+    const part = ([at, length]: Span): Uint8Array => found.block.subarray(at, at + length);
+    const place = { index, count, path: [...path] };
+    const { certificate } = found;
+    return encode(
+      committedFields({ transaction: part(transaction), header: part(header), certificate, place }),
+    );
+  }
+
+  #rowsOf({ block }: { block: Uint8Array }): PrivateRow[] {
+    const { header: head, transactions } = blockIn(block);
+    const bytes = Buffer.from(block.buffer, block.byteOffset, block.length);
+    let end = 0;
+    const next = (part: Uint8Array): Span => {
+      const at = bytes.indexOf(part, end);
+      end = at + part.length;
+      return [at, part.length];
+    };
+    const header = next(encodeHeader(head));
+    let paths: Uint8Array[][] | undefined;
+    return transactions.flatMap((wire, index): PrivateRow[] => {
+      const span = next(wire);
+      const { transaction } = this.#init.decode(wire);
+      if (transaction.kind === 'person.erase') this.#forget(transaction.body.patient);
+      if (transaction.kind !== 'record.anchor' && transaction.kind !== 'record.erase') return [];
+      const { patient } = transaction.body;
+      if (this.#isGone(patient)) return [];
+      paths ??= transactionPaths(transactions);
+      const path = paths[index] ?? [];
+      const place: Place = [head.height, header, span, index, transactions.length, path];
+      const from = transaction.kind === 'record.anchor' ? replacedFrom(transaction.body) : undefined;
+      const [writer, last] =
+        transaction.kind === 'record.erase'
+          ? [ERASURES, erasurePlace(head.height, index)]
+          : [transaction.sender, transaction.body.records.at(-1)?.sequence ?? 0];
+      return [
+        [
+          LOG,
+          concatBytes(patient, writer, countedDown(last)),
+          encode(from === undefined ? place : [...place, from]),
+        ],
+      ];
+    });
+  }
+
+  #isGone(patient: Uint8Array): boolean {
+    return readPerson(readsOf(this.#init.state()), patient)?.status === 'revoked';
+  }
+
+  #forget(patient: Uint8Array): void {
+    const { store } = this.#init;
+    for (;;) {
+      const rows = store.range(LOG, patient, ROWS_AT_ONCE);
+      if (rows.length === 0) break;
+      store.writeSoon(rows.map(([key]) => [LOG, key, null]));
+    }
+    store.writeSoon([TO_BE_SCRUBBED]);
+  }
+}
+
+/** The sequence of the first record that an anchor replaced, if it did. */
+const replacedFrom = ({ records, replaces = [] }: AnchorBody): number | undefined =>
+  replaces.length === 0 ? undefined : (records[0]?.sequence ?? 0) - replaces.length;
+
+/** Sequences in this form sort from the newest to the oldest. */
+const countedDown = (sequence: number): Uint8Array => uint64(Number.MAX_SAFE_INTEGER - sequence);
+
+function sequenceIn(key: Uint8Array): number {
+  const view = new DataView(key.buffer, key.byteOffset + key.length - SEQUENCE_BYTES);
+  return Number.MAX_SAFE_INTEGER - Number(view.getBigUint64(0));
+}

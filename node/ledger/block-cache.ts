@@ -1,0 +1,62 @@
+import { decodeBlock } from '#consensus';
+import type { Block } from '#consensus';
+import type { LedgerStore } from '#storage';
+import { LastHeights } from './height-ring-buffer.ts';
+
+/** Whoever goes through the chain is hardly ever further behind, but while a node catches up. */
+const BLOCKS_KEPT_MAX = 16;
+
+type Stored = NonNullable<ReturnType<LedgerStore['blockAt']>>;
+
+const decoded = new WeakMap<Uint8Array, Block>();
+
+/** `decodeBlock`, at no cost for the very bytes that `NewestBlocks` gave. */
+export const blockIn = (bytes: Uint8Array): Block => decoded.get(bytes) ?? decodeBlock(bytes);
+
+/**
+ * The last few blocks in memory: logs, lists, register and retention each go through every block right after its commit, and
+ * would each read it from the disk, check its sum and decode it with all its transactions.
+ */
+export class NewestBlocks {
+  readonly #store: Pick<LedgerStore, 'blockAt'>;
+  readonly #newest = new LastHeights<Stored>(BLOCKS_KEPT_MAX);
+
+  constructor(store: Pick<LedgerStore, 'blockAt'>) {
+    this.#store = store;
+  }
+
+  /** `stored` has the block in its canonical bytes. Gives the block that makes room for it. */
+  keep(block: Block, stored: Stored): Block | undefined {
+    decoded.set(stored.block, block);
+    const oldest = this.#newest.put(block.header.height, stored);
+    if (oldest === undefined) return undefined;
+    const gone = decoded.get(oldest.block);
+    // What a weak map holds outlives its key by a collection.
+    decoded.delete(oldest.block);
+    return gone;
+  }
+
+  at(height: number): Stored | undefined {
+    return this.#newest.at(height) ?? this.#store.blockAt(height);
+  }
+}
+
+/** What those who go through the chain ask of a store. */
+export type ChainReaderStore = Pick<
+  LedgerStore,
+  'blockAt' | 'get' | 'list' | 'range' | 'write' | 'writeSoon' | 'delete' | 'scrub'
+>;
+
+/** The rows of a store with blocks from elsewhere. */
+export function withBlocks(store: LedgerStore, blockAt: LedgerStore['blockAt']): ChainReaderStore {
+  return {
+    blockAt,
+    get: (room, key) => store.get(room, key),
+    list: (room) => store.list(room),
+    range: (...range) => store.range(...range),
+    write: (rows) => store.write(rows),
+    writeSoon: (rows) => store.writeSoon(rows),
+    delete: (room, key) => store.delete(room, key),
+    scrub: () => store.scrub(),
+  };
+}

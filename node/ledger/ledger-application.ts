@@ -1,0 +1,399 @@
+import { equalBytes, toHex } from '#crypto';
+import type { Backend } from '#crypto';
+import {
+  BLOCK_EVIDENCE_MAX,
+  BLOCK_TRANSACTIONS_MAX,
+  decodeBlock,
+  decodeCertificate,
+  encodeBlock,
+  encodeCertificate,
+  encodeHeader,
+  evidenceHashOf,
+  hashHeader,
+  lastCommitHashOf,
+  txRootOf,
+} from '#consensus';
+import type { Block, CommitCertificate, Header, ValidatorSet } from '#consensus';
+import {
+  applyTransactions,
+  checkEvidence,
+  checkTransaction,
+  genesisState,
+  headerVersionAt,
+  passReadsOn,
+  readPerson,
+  readRuleChange,
+  readSchedule,
+  readsOf,
+  RULES_KNOWN,
+  selectTransactions,
+  TransactionDecoder,
+  validatorsAt,
+  validatorsHashAt,
+  VerifiedCache,
+  verifyHead,
+} from '#consensus/ledger';
+import type {
+  Applied,
+  BlockContext,
+  DecodedTransaction,
+  EvidenceOfBlock,
+  Genesis,
+  LedgerEvent,
+  LedgerState,
+  Refusal,
+  SetChange,
+  StateChange,
+} from '#consensus/ledger';
+import type { LedgerStore } from '#storage';
+import { EvidencePool } from '../evidence/evidence-pool.ts';
+import { headerFault } from './header-validation.ts';
+import type { Logger } from '../runtime/logger.ts';
+import { Mempool } from '../mempool/mempool.ts';
+import { NewestBlocks } from './block-cache.ts';
+import { RulesGate } from './rules-version-gate.ts';
+import { setChanges } from './validator-set-changes.ts';
+import { StartRefused } from '../runtime/start-refused.ts';
+import { StateKeeper } from './state-store.ts';
+
+/** What a block may carry of transactions, so that a proposal fits a frame with room for its justification. */
+export const PROPOSAL_BYTES_MAX = 1024 * 1024;
+/** A block's time may run this far ahead of the validator's own clock. */
+export const CLOCK_AHEAD_MS_MAX = 500;
+/** An idle network makes a block this often, so that a certified head is never old. */
+export const HEARTBEAT_MS = 60_000;
+/** The last so many blocks before a change of the validators are made at once. */
+export const CHANGE_NEAR_HEIGHTS = 8;
+const OVERLAYS_MAX = 16;
+
+export interface CommittedBlock {
+  block: Block;
+  certificate: CommitCertificate;
+  /** None of a block of long ago that was not executed here. */
+  events: readonly LedgerEvent[];
+}
+
+export interface LedgerApplicationInit {
+  backend: Backend;
+  genesis: Genesis;
+  chainId: Uint8Array;
+  store: LedgerStore;
+  now(): number;
+  logger: Logger;
+  /** The newest rules that a member's node, this one included, says it knows; undefined while it has said nothing. */
+  rulesKnownBy(node: Uint8Array): number | undefined;
+  /** In place of `RULES_KNOWN`: so tests play other releases. */
+  rulesKnown?: number;
+}
+
+/**
+ * The ledger as the consensus driver sees it: builds, checks and commits blocks. Every block is executed in an overlay
+ * before it is voted for, and its header carries the state root after it: a difference shows as a refusal, not a fork.
+ */
+export class LedgerApplication {
+  readonly mempool: Mempool;
+  readonly evidence: EvidencePool;
+  readonly rules: RulesGate;
+  readonly #init: LedgerApplicationInit;
+  readonly #verified = new VerifiedCache();
+  readonly #decoder = new TransactionDecoder();
+  #overlays = new Map<string, Applied>();
+  readonly #newest: NewestBlocks;
+  /** Its header and last commit are good on this head: the very block is not asked again. */
+  #judged: Block | undefined;
+  readonly #listeners = new Set<(committed: CommittedBlock) => void>();
+  readonly #get = (key: Uint8Array): Uint8Array | undefined => readsOf(this.#state)(key);
+  #changes: { number: number; promised: boolean; list: readonly SetChange[] } | undefined;
+  #keeper: StateKeeper;
+  #state: LedgerState;
+  #header: Header | undefined;
+  #certificate: CommitCertificate | null = null;
+  #hash: Uint8Array;
+
+  /** Loads the newest committed state. @throws StartRefused when the store does not fit its own chain */
+  constructor(init: LedgerApplicationInit) {
+    this.#init = init;
+    this.#newest = new NewestBlocks(init.store);
+    this.#hash = init.chainId;
+    this.#keeper = new StateKeeper(init);
+    this.#state = this.#restored();
+    if (this.#header !== undefined) this.#checkRestored();
+    this.rules = new RulesGate({
+      get: this.#get,
+      height: () => this.height,
+      known: init.rulesKnown ?? RULES_KNOWN,
+      knownBy: (node) => init.rulesKnownBy(node),
+      decode: this.decode,
+    });
+    this.evidence = new EvidencePool({ check: (bytes) => this.checkEvidence(bytes), rows: init.store });
+    this.evidence.restore();
+    this.mempool = new Mempool({
+      check: (decoded) => this.check(decoded),
+      decode: this.decode,
+      homeOf: (sender) => toHex(readPerson(this.#get, sender)?.home ?? new Uint8Array(0)),
+    });
+  }
+
+  /** Goes on from the block of others to which the store has leapt. @throws as the constructor */
+  leapt(): void {
+    this.#keeper = new StateKeeper(this.#init);
+    this.#state = this.#restored();
+    this.#checkRestored();
+    this.#overlays = new Map();
+    this.mempool.recheckAll();
+    this.evidence.settle();
+  }
+
+  /** `decodeTransaction`, remembering the newest: what a block holds may have come by itself before. */
+  readonly decode = (wire: Uint8Array): DecodedTransaction => this.#decoder.decode(wire);
+
+  get state(): LedgerState {
+    return this.#state;
+  }
+
+  get height(): number {
+    return this.#header?.height ?? 0;
+  }
+
+  /** The newest header and its certificate, both encoded; undefined before the first block. */
+  certifiedHead(): { header: Uint8Array; certificate: Uint8Array; decoded: Header } | undefined {
+    if (this.#header === undefined || this.#certificate === null) return undefined;
+    return {
+      header: encodeHeader(this.#header),
+      certificate: encodeCertificate(this.#certificate),
+      decoded: this.#header,
+    };
+  }
+
+  onCommit(listener: (committed: CommittedBlock) => void): void {
+    this.#listeners.add(listener);
+  }
+
+  /** Would the transaction apply on top of the newest block, and may it go into it now? */
+  check(decoded: DecodedTransaction): { ok: true } | Refusal {
+    const context = this.#context(this.height + 1);
+    const verdict = checkTransaction(this.#init.backend, this.#state, context, decoded);
+    return verdict.ok ? (this.rules.unready(decoded) ?? verdict) : verdict;
+  }
+
+  knowsRules(): boolean {
+    return this.rules.isKnown();
+  }
+
+  head(): { height: number; hash: Uint8Array; time: number; certificate: CommitCertificate | null } {
+    const time = this.#header?.time ?? this.#init.genesis.timeMs;
+    return { height: this.height, hash: this.#hash, time, certificate: this.#certificate };
+  }
+
+  /** Something waits, the genesis state has no certificate yet, or the head grew old. */
+  hasWork(): boolean {
+    return (
+      this.mempool.hasReady ||
+      this.evidence.size > 0 ||
+      this.#header === undefined ||
+      this.#isChangeNear() ||
+      this.#init.now() - this.#header.time >= HEARTBEAT_MS
+    );
+  }
+
+  /** A new block on the head, from the mempool. What does not apply is refused to its sender. */
+  build(args: {
+    height: number;
+    parentHash: Uint8Array;
+    time: number;
+    proposer: number;
+    lastCommit: CommitCertificate | null;
+  }): Block {
+    const { chainId, backend } = this.#init;
+    const context = { ...this.#context(args.height), timeMs: args.time };
+    const candidates = this.#fitting(this.mempool.candidates(BLOCK_TRANSACTIONS_MAX)).filter((candidate) => {
+      const unready = this.rules.unready(candidate);
+      if (unready !== undefined) this.mempool.refuse(candidate.hash, unready);
+      return unready === undefined;
+    });
+    const evidence = this.evidence.take(BLOCK_EVIDENCE_MAX);
+    const selected = selectTransactions(
+      backend,
+      this.#state,
+      context,
+      candidates,
+      this.#evidenceOf(args, evidence),
+    );
+    for (const { transaction, refusal } of selected.refused) {
+      if (refusal.code !== 'nonce-ahead') this.mempool.refuse(transaction.hash, refusal);
+    }
+    const transactions = selected.chosen.map(({ wire }) => wire);
+    const header: Header = {
+      version: headerVersionAt(this.#get, args.height),
+      chainId,
+      height: args.height,
+      parentHash: args.parentHash,
+      time: args.time,
+      proposer: args.proposer,
+      txRoot: txRootOf(transactions),
+      stateRoot: selected.state.root,
+      validatorsHash: validatorsHashAt(this.#get, args.height),
+      nextValidatorsHash: validatorsHashAt(this.#get, args.height + 1),
+      lastCommitHash: lastCommitHashOf(args.lastCommit),
+      evidenceHash: evidenceHashOf(evidence),
+    };
+    this.#remember(hashHeader(header), selected);
+    return { header, transactions, lastCommit: args.lastCommit, evidence };
+  }
+
+  /**
+   * Everything that makes a block acceptable on the head, executed in an overlay. A certified block is not judged by
+   * this node's clock: a quorum has done that, and a slow clock must not keep a node from catching up.
+   */
+  validate(block: Block, certified = false): { ok: true } | { ok: false; code: string } {
+    const hash = hashHeader(block.header);
+    if (certified && block === this.#judged && this.#overlays.has(toHex(hash))) return { ok: true };
+    if (!certified && block.header.time > this.#init.now() + CLOCK_AHEAD_MS_MAX)
+      return { ok: false, code: 'time-ahead' };
+    const code = headerFault(block, { ...this.#init, get: this.#get, head: this.head() });
+    if (code !== undefined) return { ok: false, code };
+    if (!certified && this.rules.isEarly(block.transactions)) return { ok: false, code: 'rules-not-ready' };
+    this.#judged = block;
+    if (this.#overlays.has(toHex(hash))) return { ok: true };
+    const { backend } = this.#init;
+    const context = { ...this.#context(block.header.height), timeMs: block.header.time };
+    const evidence = this.#evidenceOf(block.header, block.evidence);
+    const applied = applyTransactions(backend, this.#state, context, block.transactions, evidence);
+    if (!applied.ok) return { ok: false, code: `transaction-${applied.code}` };
+    if (!equalBytes(applied.state.root, block.header.stateRoot)) return { ok: false, code: 'state-root' };
+    this.#remember(hash, applied);
+    return { ok: true };
+  }
+
+  /**
+   * Takes what a certified block on the head is said to change: true when that leads to the root in its header. Then the block
+   * is not executed here, by nobody's word but that of its quorum.
+   */
+  takeChanges({ header }: Block, changes: StateChange[]): boolean {
+    const state = this.#state.with(changes);
+    const isTrue = equalBytes(state.root, header.stateRoot);
+    if (isTrue) this.#remember(hashHeader(header), { state, changes, events: [] });
+    return isTrue;
+  }
+
+  /** Durable when it returns: block, certificate, state and index in one database transaction. */
+  async commit(block: Block, certificate: CommitCertificate, bytes = encodeBlock(block)): Promise<void> {
+    const overlay = this.validate(block, true).ok && this.#overlays.get(toHex(certificate.blockHash));
+    if (!overlay) throw new StartRefused('certified-block-does-not-apply');
+    const included = block.transactions.map((wire) => {
+      const { hash, transaction } = this.decode(wire);
+      return { hash, sender: transaction.sender };
+    });
+    // The rows of the store are the whole state: with the first block they begin with what the genesis made.
+    const changes =
+      this.#header === undefined ? [...this.#state.entries(), ...overlay.changes] : overlay.changes;
+    const stored = { block: bytes, certificate: encodeCertificate(certificate) };
+    this.#init.store.commit({
+      height: block.header.height,
+      ...stored,
+      changes,
+      transactions: included.map(({ hash }) => hash),
+    });
+    await this.#init.store.synced();
+    this.#decoder.forget(this.#newest.keep(block, stored)?.transactions ?? []);
+    const state = this.#keeper.advance(overlay.state, block.header.height, changes);
+    passReadsOn(this.#state, state, overlay.changes);
+    this.#state = state;
+    this.#header = block.header;
+    this.#certificate = certificate;
+    this.#hash = certificate.blockHash;
+    this.#overlays = new Map();
+    this.mempool.committed(block.header.height, included);
+    this.evidence.settle();
+    for (const listener of this.#listeners) listener({ block, certificate, events: overlay.events });
+  }
+
+  /** The validators of a height, sorted by id: known up to the second height after the head's. */
+  validatorsAt(height: number): ValidatorSet {
+    return validatorsAt(this.#get, height);
+  }
+
+  /** The changes of the validators so far, as a chain of trust from the genesis needs them, oldest first. */
+  changes(): readonly SetChange[] {
+    const { last } = readSchedule(this.#get);
+    const promised = this.height >= last.fromHeight - 1;
+    // Anybody may ask, and every change is a block to read: read once for each.
+    if (this.#changes?.number !== last.number || this.#changes.promised !== promised) {
+      const list = setChanges(this.#init.store, this.#get, this.height);
+      this.#changes = { number: last.number, promised, list };
+    }
+    return this.#changes.list;
+  }
+
+  blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined {
+    return this.#newest.at(height);
+  }
+
+  /** Would evidence be new on top of the newest block? */
+  checkEvidence(bytes: Uint8Array): ReturnType<typeof checkEvidence> {
+    return checkEvidence(this.#init.backend, this.#get, this.#init, bytes);
+  }
+
+  #evidenceOf(
+    { height, proposer }: Pick<Header, 'height' | 'proposer'>,
+    items: readonly Uint8Array[],
+  ): EvidenceOfBlock {
+    return { reporter: this.validatorsAt(height)[proposer]?.id ?? new Uint8Array(32), items };
+  }
+
+  #context(height: number): BlockContext {
+    const { chainId, genesis, now } = this.#init;
+    const timeMs = Math.max(now(), (this.#header?.time ?? genesis.timeMs) + 1);
+    const rulesKnown = this.rules.known;
+    return { chainId, genesis, height, timeMs, verified: this.#verified, decode: this.decode, rulesKnown };
+  }
+
+  /** A change that was settled comes into force without waiting for other work, once it is only a few blocks away. */
+  #isChangeNear(): boolean {
+    const changes = [readSchedule(this.#get).last, readRuleChange(this.#get)];
+    return changes.some(({ fromHeight }) => {
+      const ahead = fromHeight - this.height;
+      return ahead > 1 && ahead <= CHANGE_NEAR_HEIGHTS;
+    });
+  }
+
+  #fitting(candidates: DecodedTransaction[]): DecodedTransaction[] {
+    let bytes = 0;
+    return candidates.filter(({ wire }) => (bytes += wire.length + 8) <= PROPOSAL_BYTES_MAX);
+  }
+
+  #remember(hash: Uint8Array, { state, changes, events }: Applied): void {
+    if (this.#overlays.size >= OVERLAYS_MAX) {
+      const oldest = this.#overlays.keys().next();
+      if (!oldest.done) this.#overlays.delete(oldest.value);
+    }
+    this.#overlays.set(toHex(hash), { state, changes, events });
+  }
+
+  #restored(): LedgerState {
+    const head = this.#init.store.head();
+    if (head === undefined) {
+      this.#keeper.clear();
+      return genesisState(this.#init.genesis);
+    }
+    this.#header = decodeBlock(head.block).header;
+    this.#certificate = decodeCertificate(head.certificate);
+    this.#hash = hashHeader(this.#header);
+    return this.#keeper.open(this.#header.stateRoot);
+  }
+
+  /** A store that was tampered with, or belongs to another chain, does not start. */
+  #checkRestored(): void {
+    const { backend, chainId, genesis } = this.#init;
+    const [header, certificate] = [this.#header, this.#certificate];
+    if (header === undefined || certificate === null) throw new StartRefused('store-head-missing');
+    if (!equalBytes(header.chainId, chainId)) throw new StartRefused('store-of-another-chain');
+    if (!equalBytes(this.#state.root, header.stateRoot)) throw new StartRefused('store-state-damaged');
+    try {
+      const encoded = [encodeHeader(header), encodeCertificate(certificate)] as const;
+      verifyHead(backend, genesis, ...encoded, this.changes());
+    } catch {
+      throw new StartRefused('store-head-uncertified');
+    }
+  }
+}

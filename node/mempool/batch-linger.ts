@@ -1,0 +1,72 @@
+import { toHex } from '#crypto';
+import type { Clock } from '../runtime/clock.ts';
+
+/** The longest that a block waits. */
+export const GATHERING_MS_MAX = 40;
+/** Fewer save too little to wait for. */
+export const REGULARS_MIN = 8;
+/** After so many waits in a row for which most have not come, so many blocks do not wait. */
+export const WAITS_IN_VAIN_MAX = 3;
+export const BLOCKS_AT_REST = 16;
+/** Nobody waits for the last tenth. */
+const MISSING_SHARE = 0.1;
+
+export interface GatheringInit {
+  readonly clock: Clock;
+  /** Whether a transaction of this sender (hex) waits here. */
+  hasSender(sender: string): boolean;
+  notifyWork(): void;
+}
+
+/**
+ * Imports and gateways send their next transaction as soon as the last is answered. They would just miss the next block, and
+ * fill every second one by half: twice the votes and syncs. So a block waits a moment for the regulars of the one before,
+ * those who were in one of the two before that as well. Who sends now and then keeps nobody waiting.
+ */
+export class Gathering {
+  readonly #init: GatheringInit;
+  /** The senders of the last two blocks. */
+  #before: readonly ReadonlySet<string>[] = [];
+  #expected: readonly string[] = [];
+  #inVain = 0;
+  #resting = 0;
+  #cancel: (() => void) | undefined;
+
+  constructor(init: GatheringInit) {
+    this.#init = init;
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  /** Whether the next block is to wait, as far as this node has seen. */
+  isOn(): boolean {
+    if (this.#cancel === undefined) return false;
+    let spared = this.#expected.length * MISSING_SHARE;
+    return this.#expected.some((sender) => !this.#init.hasSender(sender) && --spared < 0);
+  }
+
+  committed(transactions: readonly { readonly sender: Uint8Array }[]): void {
+    this.stop();
+    const senders = new Set(transactions.map(({ sender }) => toHex(sender)));
+    this.#judgeWait(senders);
+    const regulars = [...senders].filter((sender) => this.#before.some((earlier) => earlier.has(sender)));
+    this.#before = [senders, ...this.#before.slice(0, 1)];
+    this.#expected = this.#resting === 0 && regulars.length >= REGULARS_MIN ? regulars : [];
+    if (this.#expected.length === 0) return;
+    this.#cancel = this.#init.clock.setTimeout(() => {
+      this.#cancel = undefined;
+      this.#init.notifyWork();
+    }, GATHERING_MS_MAX);
+  }
+
+  #judgeWait(senders: ReadonlySet<string>): void {
+    this.#resting = Math.max(0, this.#resting - 1);
+    if (this.#expected.length === 0) return;
+    const come = this.#expected.filter((sender) => senders.has(sender)).length;
+    this.#inVain = come < this.#expected.length / 2 ? this.#inVain + 1 : 0;
+    if (this.#inVain >= WAITS_IN_VAIN_MAX) this.#resting = BLOCKS_AT_REST;
+  }
+}

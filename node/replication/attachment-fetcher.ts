@@ -1,0 +1,112 @@
+import { concatBytes, parseLink, utf8 } from '#crypto';
+import type { CID } from '#crypto';
+import type { LedgerStore } from '#storage';
+import type { Clock } from '../runtime/clock.ts';
+import { errorCode } from '../runtime/logger.ts';
+import type { Logger } from '../runtime/logger.ts';
+
+const ROOM = 'wanted-attachments';
+const NONE = new Uint8Array(0);
+const RETRY_MS = 2_000;
+const RETRY_MS_MAX = 60_000;
+const FETCH_TIMEOUT_MS = 10_000;
+/** Rounds work on at most this many, so that a long absence does not become a flood. */
+const ROUND_MAX = 64;
+/** An answer from far away takes its time: others are asked for meanwhile. */
+const AT_ONCE = 8;
+const COUNTED_MAX = 1_000;
+
+export interface AttachmentKeeperInit {
+  store: LedgerStore;
+  clock: Clock;
+  logger: Logger;
+  has(cid: CID): Promise<boolean>;
+  /** What was erased meanwhile is not wanted any more. */
+  isErased(cid: CID): boolean;
+  /** Fetches a block from any member and stores it durably. */
+  fetch(cid: CID, signal: AbortSignal): Promise<void>;
+}
+
+/**
+ * Brings every sealed block that a committed transaction links onto this node, and does not forget one: what is
+ * wanted is a durable row until the block is here, so a node that was away catches up on them as well.
+ */
+export class AttachmentKeeper {
+  readonly #init: AttachmentKeeperInit;
+  readonly #aborter = new AbortController();
+  #round: Promise<void> = Promise.resolve();
+  #cancel: (() => void) | undefined;
+  #delayMs = RETRY_MS;
+  /** Where the next round begins: what nobody has must not hold up the rest. */
+  #from: Uint8Array = NONE;
+
+  constructor(init: AttachmentKeeperInit) {
+    this.#init = init;
+  }
+
+  start(): void {
+    this.#schedule(0);
+  }
+
+  async stop(): Promise<void> {
+    this.#cancel?.();
+    this.#aborter.abort();
+    await this.#round;
+  }
+
+  /** Called with the attachments of a committed block, before it counts as gone through; again after a crash. */
+  want(cids: readonly CID[]): void {
+    if (cids.length === 0) return;
+    this.#init.store.writeSoon(cids.map((cid) => [ROOM, utf8(cid.toString()), NONE]));
+    this.#delayMs = RETRY_MS;
+    this.#schedule(0);
+  }
+
+  /** How many blocks are still to come; from `COUNTED_MAX` on it counts no further. */
+  missing(): number {
+    return this.#init.store.range(ROOM, NONE, COUNTED_MAX).length;
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#aborter.signal.aborted) return;
+    this.#cancel?.();
+    this.#cancel = this.#init.clock.setTimeout(() => {
+      this.#round = this.#round.then(() => this.#work());
+    }, delayMs);
+  }
+
+  async #work(): Promise<void> {
+    const { store } = this.#init;
+    const wanted = store.range(ROOM, NONE, ROUND_MAX, this.#from).map(([key]) => key);
+    const isEnd = wanted.length < ROUND_MAX;
+    const isWhole = isEnd && this.#from === NONE;
+    this.#from = isEnd ? NONE : concatBytes(wanted.at(-1) ?? NONE, Uint8Array.of(0));
+    const brought: Uint8Array[] = [];
+    const open = wanted.values();
+    const worker = async (): Promise<void> => {
+      for (const key of open) if (await this.#bring(key)) brought.push(key);
+    };
+    await Promise.all(Array.from({ length: AT_ONCE }, worker));
+    if (this.#aborter.signal.aborted) return;
+    // Lost with a power cut, the row is looked at again and the block found here.
+    if (brought.length > 0) store.writeSoon(brought.map((key) => [ROOM, key, null]));
+    if (isWhole && wanted.length === 0) return;
+    const isStuck = brought.length === 0 && isEnd;
+    if (isStuck) this.#delayMs = Math.min(this.#delayMs * 2, RETRY_MS_MAX);
+    this.#schedule(isStuck ? this.#delayMs : 0);
+  }
+
+  async #bring(key: Uint8Array): Promise<boolean> {
+    if (this.#aborter.signal.aborted) return false;
+    try {
+      const cid = parseLink(new TextDecoder().decode(key));
+      if (this.#init.isErased(cid) || (await this.#init.has(cid))) return true;
+      const signal = AbortSignal.any([this.#aborter.signal, AbortSignal.timeout(FETCH_TIMEOUT_MS)]);
+      await this.#init.fetch(cid, signal);
+      return true;
+    } catch (error) {
+      this.#init.logger.debug({ code: errorCode(error) }, 'attachment-not-here-yet');
+      return false;
+    }
+  }
+}

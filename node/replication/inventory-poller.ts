@@ -1,0 +1,115 @@
+import { toHex, uint32 } from '#crypto';
+import type { CID } from '#crypto';
+import { NetworkError } from '#node/network';
+import type { LedgerStore } from '#storage';
+import { decodeSection, decodeSummary } from './repair-messages.ts';
+import type { CopiesRequest } from './repair-messages.ts';
+import { MemberCopies } from './peer-inventory.ts';
+import type { KeptRecord } from './record-numbering.ts';
+
+/** node -> u32 seconds for which this node, while it ran, has missed its word. */
+const MISSED = 'copies-missed';
+/** Shorter absences are not written down, and longer ones no more often. */
+const MISSED_STEP_MS = 60_000;
+/** A member of an earlier release is asked for so many records at a time, and anew after this time. */
+const HEADERS_AT_ONCE = 2048;
+const ASKED_ANEW_MS = 10 * 60_000;
+
+export interface MemberWatchInit {
+  readonly rows: Pick<LedgerStore, 'get' | 'writeSoon'>;
+  readonly now: () => number;
+  readonly members: () => readonly Uint8Array[];
+  readonly record: (number: number) => KeptRecord | undefined;
+  /** One request of the copies protocol. */
+  readonly ask: (node: Uint8Array, request: CopiesRequest, signal: AbortSignal) => Promise<Uint8Array>;
+  /** Which of these blocks a member lacks, by the protocol of earlier releases. */
+  readonly lacking: (node: Uint8Array, cids: readonly CID[], signal: AbortSignal) => Promise<readonly CID[]>;
+}
+
+interface Watched {
+  readonly copies: MemberCopies;
+  /** Seconds on the disk. */
+  missedSeconds: number;
+  /** When a member of an earlier release was begun to be asked; undefined for one that speaks for itself. */
+  askedFromMs: number | undefined;
+}
+
+/** Keeps up with what the other members say that they hold, and for how long one has not said it. */
+export class MemberWatch {
+  readonly #init: MemberWatchInit;
+  readonly #watched = new Map<string, Watched>();
+
+  constructor(init: MemberWatchInit) {
+    this.#init = init;
+  }
+
+  /** Every member but this one, as it is known now. */
+  all(): MemberCopies[] {
+    return this.#init.members().map((id) => this.#of(id).copies);
+  }
+
+  /** Whether a member can be asked for proofs: earlier releases can not. */
+  speaks({ id }: MemberCopies): boolean {
+    return this.#of(id).askedFromMs === undefined;
+  }
+
+  /** @param expected how many records a member that is up to date has looked at */
+  async follow(member: MemberCopies, expected: number, signal: AbortSignal): Promise<void> {
+    const watched = this.#of(member.id);
+    try {
+      const summary = decodeSummary(await this.#init.ask(member.id, { kind: 'summary' }, signal));
+      for (const section of member.changed(summary)) {
+        const answer = await this.#init.ask(member.id, { kind: 'section', section }, signal);
+        member.takeSection(section, decodeSection(answer));
+      }
+      member.take(summary, expected, this.#init.now());
+      watched.askedFromMs = undefined;
+    } catch (error) {
+      if (!(error instanceof NetworkError) || error.code !== 'refused') throw error;
+      await this.#lookInto(watched, expected, signal);
+    }
+  }
+
+  /** Writes down how long each has been missed, so that a restart does not begin to count anew. */
+  note(): void {
+    const rows = [...this.#watched.values()].flatMap((watched) => {
+      const missedMs = this.#init.now() - watched.copies.confirmedAtMs;
+      const seconds = missedMs < MISSED_STEP_MS ? 0 : Math.min(2 ** 32 - 1, Math.floor(missedMs / 1000));
+      const isWritten = seconds !== 0 && (seconds - watched.missedSeconds) * 1000 < MISSED_STEP_MS;
+      if (isWritten || seconds === watched.missedSeconds) return [];
+      watched.missedSeconds = seconds;
+      return [[MISSED, watched.copies.id, seconds === 0 ? null : uint32(seconds)] as const];
+    });
+    if (rows.length > 0) this.#init.rows.writeSoon(rows);
+  }
+
+  #of(id: Uint8Array): Watched {
+    const known = this.#watched.get(toHex(id));
+    if (known !== undefined) return known;
+    const row = this.#init.rows.get(MISSED, id);
+    const missedSeconds = row === undefined ? 0 : new DataView(row.buffer, row.byteOffset).getUint32(0);
+    const copies = new MemberCopies(id, this.#init.now() - missedSeconds * 1000);
+    const watched = { copies, missedSeconds, askedFromMs: undefined };
+    this.#watched.set(toHex(id), watched);
+    return watched;
+  }
+
+  /** A record counts as held by such a member when its header is: it stores headers with all that they name. */
+  async #lookInto(watched: Watched, expected: number, signal: AbortSignal): Promise<void> {
+    const nowMs = this.#init.now();
+    const { copies } = watched;
+    if (watched.askedFromMs === undefined || nowMs - watched.askedFromMs > ASKED_ANEW_MS) {
+      watched.askedFromMs = nowMs;
+      copies.forget();
+    }
+    const last = Math.min(expected, copies.through + HEADERS_AT_ONCE);
+    const headers = Array.from({ length: Math.max(0, last - copies.through) }, (_, i) => {
+      return this.#init.record(copies.through + i)?.header;
+    });
+    const asked = headers.filter((header) => header !== undefined);
+    const lacking = asked.length === 0 ? [] : await this.#init.lacking(copies.id, asked, signal);
+    const lacks = new Set(lacking.map(String));
+    const held = headers.map((header) => header !== undefined && !lacks.has(header.toString()));
+    copies.looked(held, expected, nowMs);
+  }
+}

@@ -1,0 +1,103 @@
+import { decode, encode, expectBytes, expectBytesUpTo, expectInteger, expectLink, expectMap } from '#crypto';
+import type { CID } from '#crypto';
+import { NetworkError } from '#node/network';
+import { SECTION_RECORDS } from './record-bitmap.ts';
+
+/** What nodes ask each other about the records that they hold. */
+export const COPIES_PROTOCOL = '/phr/copies/1.0.0';
+export const COPIES_REQUEST_BYTES_MAX = 256;
+export const SECTIONS_MAX = 4096;
+const RECORDS_MAX = SECTIONS_MAX * SECTION_RECORDS;
+/** Bytes of the mark by which a section is known to be as it was. */
+export const MARK_BYTES = 8;
+export const COPIES_ANSWER_BYTES_MAX = SECTIONS_MAX * MARK_BYTES + 256;
+
+export type CopiesRequest =
+  /** How far did you look, and what are your sections like? */
+  | { readonly kind: 'summary' }
+  | { readonly kind: 'section'; readonly section: number }
+  /** Prove that this block of the record lies with you now. */
+  | { readonly kind: 'prove'; readonly record: number; readonly cid: CID; readonly nonce: Uint8Array };
+
+/** `through`: records looked at, from 0 on; `marks`: one for each section. */
+export interface CopiesSummary {
+  readonly through: number;
+  readonly marks: Uint8Array;
+}
+
+export function encodeCopies(
+  value: CopiesRequest | CopiesSummary | { bits: Uint8Array } | Proof,
+): Uint8Array {
+  return encode(value);
+}
+
+/** Empty when the block is not there. */
+export interface Proof {
+  readonly proof: Uint8Array;
+}
+
+/** @throws NetworkError `malformed` */
+export function decodeCopiesRequest(bytes: Uint8Array): CopiesRequest {
+  return shaped(() => {
+    const value = decode(bytes, COPIES_REQUEST_BYTES_MAX);
+    const kind = typeof value === 'object' && value !== null && 'kind' in value ? value.kind : undefined;
+    switch (kind) {
+      case 'summary':
+        expectMap(value, ['kind'], 'summary');
+        return { kind };
+      case 'section': {
+        const { section } = expectMap(value, ['kind', 'section'], 'section');
+        return { kind, section: expectInteger(section, 0, SECTIONS_MAX - 1, 'section') };
+      }
+      case 'prove': {
+        const { record, cid, nonce } = expectMap(value, ['kind', 'record', 'cid', 'nonce'], 'prove');
+        return {
+          kind,
+          record: expectInteger(record, 0, RECORDS_MAX - 1, 'record'),
+          cid: expectLink(cid, 'block'),
+          nonce: expectBytes(nonce, 32, 'nonce'),
+        };
+      }
+      default:
+        throw new NetworkError('malformed');
+    }
+  });
+}
+
+/** @throws NetworkError `malformed` */
+export function decodeSummary(bytes: Uint8Array): CopiesSummary {
+  return shaped(() => {
+    const { through, marks } = expectMap(
+      decode(bytes, COPIES_ANSWER_BYTES_MAX),
+      ['through', 'marks'],
+      'summary',
+    );
+    const records = expectInteger(through, 0, RECORDS_MAX, 'through');
+    const sections = Math.ceil(records / SECTION_RECORDS);
+    return { through: records, marks: expectBytes(marks, sections * MARK_BYTES, 'marks') };
+  });
+}
+
+/** @throws NetworkError `malformed` */
+export function decodeSection(bytes: Uint8Array): Uint8Array {
+  return shaped(() => {
+    const { bits } = expectMap(decode(bytes, COPIES_ANSWER_BYTES_MAX), ['bits'], 'section');
+    return expectBytes(bits, SECTION_RECORDS / 8, 'bits');
+  });
+}
+
+/** @throws NetworkError `malformed` */
+export function decodeProof(bytes: Uint8Array): Uint8Array {
+  return shaped(() => {
+    const { proof } = expectMap(decode(bytes, COPIES_ANSWER_BYTES_MAX), ['proof'], 'proof');
+    return expectBytesUpTo(proof, 32, 'proof');
+  });
+}
+
+function shaped<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof NetworkError ? error : new NetworkError('malformed', { cause: error });
+  }
+}

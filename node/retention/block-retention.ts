@@ -1,0 +1,358 @@
+import { CID, concatBytes, toHex, uint64, utf8 } from '#crypto';
+import { readPerson, readsOf } from '#consensus/ledger';
+import type { DecodedTransaction, LedgerState } from '#consensus/ledger';
+import type { PrivateRow } from '#storage';
+import { CLAIM } from './block-references.ts';
+import type { BlockLinks } from './block-references.ts';
+import { beginSlice, breathe, inSlices } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { errorCode } from '../runtime/logger.ts';
+import type { Logger } from '../runtime/logger.ts';
+import { blockIn } from '../ledger/block-cache.ts';
+import type { ChainReaderStore } from '../ledger/block-cache.ts';
+import { dealsOf, retentionsOf } from './retention-rules.ts';
+import type { Retention } from './retention-rules.ts';
+
+/** The height up to which the chain was gone through. */
+const PROGRESS = 'retention-progress';
+/** person | slot -> owner: the deposit that the next one replaces. */
+const NEWEST = 'newest-of';
+/** record -> person | header: its body is not known here yet. */
+const UNREAD = 'bodies-unread';
+/** There as long as the node is stopped, if it has read every header that it holds. */
+const ALL_READ = 'bodies-read';
+/** owner -> person: to be deleted, until it is. */
+const LEAVING = 'leaving';
+/** person -> nothing: all that is hers is leaving. */
+const FORGETTING = 'forgetting';
+/** There while something deleted may still be in the log of the database. */
+const UNSCRUBBED = 'unscrubbed';
+const TO_DO = [LEAVING, FORGETTING];
+
+const NONE = new Uint8Array(0);
+const HEIGHT = utf8('height');
+const ID_BYTES = 32;
+const RETRY_MS = 5_000;
+/** Much that was written of late takes several goes, and a backup holds the log for minutes. */
+const SCRUB_AGAIN_MS = 5_000;
+/** Of which the rows are written together. */
+const READ_AT_ONCE = 32;
+/** Progress over blocks that say nothing of the disk is written this often. */
+const PROGRESS_BLOCKS = 64;
+const ROWS_AT_ONCE = 500;
+
+/** Written by whoever deletes rows that must not stay on the disk: with the next block, or at the next start, they go. */
+export const TO_BE_SCRUBBED: PrivateRow = [UNSCRUBBED, HEIGHT, NONE];
+
+export interface BlockRetentionInit {
+  store: ChainReaderStore;
+  links: BlockLinks;
+  clock: Clock;
+  logger: Logger;
+  state(): LedgerState;
+  height(): number;
+  decode(wire: Uint8Array): DecodedTransaction;
+  /** The body blocks that a header held here names, erased or not; undefined when header or list of its body is not here. */
+  bodyOf(header: CID): Promise<CID[] | undefined>;
+  delete(cid: CID): Promise<void>;
+  /** Called with attachments that this node is to have, before the block that links them counts as gone through. */
+  want(cids: readonly CID[]): void;
+  /** Called with the digests of blocks that a committed transaction names. */
+  linked(digests: readonly Uint8Array[]): void;
+  /** Called for every owner that left, so that what is kept of it in memory goes too. */
+  onRelease(owner: Uint8Array): void;
+}
+
+/**
+ * Goes through the chain, block by block and never leaving one out, and keeps the disk as the chain says: what was
+ * erased, revoked, taken back or replaced is refused at once and then deleted, also by a node that was away or whose
+ * blocks came from a backup. Every step is a durable row until it is done.
+ */
+export class BlockRetention {
+  readonly #init: BlockRetentionInit;
+  #work: Promise<void> = Promise.resolve();
+  #cancel: (() => void) | undefined;
+  #stopped = false;
+  /** Gone through since the start, and of that what the store knows. */
+  #reached: number | undefined;
+  #written = 0;
+  /** Nothing leaves: known since it was looked for, until rows say otherwise. */
+  #isIdle = false;
+  /**
+   * Whose a body is decides what may go, and a header is read when it or its anchor comes. A crash may have come between: then
+   * the records from this one on are looked at before anything is deleted. Undefined once none is left.
+   */
+  #unreadFrom: Uint8Array | undefined = NONE;
+  #isRecalled = false;
+
+  constructor(init: BlockRetentionInit) {
+    this.#init = init;
+  }
+
+  start(): void {
+    this.wake();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#cancel?.();
+    await this.#work;
+    if (this.#unreadFrom === undefined) this.#init.store.writeSoon([[ALL_READ, HEIGHT, NONE]]);
+  }
+
+  /** Something was committed. */
+  wake(): void {
+    this.#schedule(0);
+  }
+
+  /** True when nothing that the chain says is left to be done. */
+  settled(): boolean {
+    const { store, height } = this.#init;
+    const isPending = [LEAVING, FORGETTING].some((room) => store.range(room, NONE, 1).length > 0);
+    return this.#through() >= height() && !isPending;
+  }
+
+  /** A block came by: if it is a header, or a list of body blocks, what it names is kept for its record. */
+  async seen(cid: CID): Promise<void> {
+    await this.#readAll(this.#init.links.ownersOf(cid));
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#stopped) return;
+    this.#cancel?.();
+    this.#cancel = this.#init.clock.setTimeout(() => {
+      this.#work = this.#work.then(() => this.#round());
+    }, delayMs);
+  }
+
+  async #round(): Promise<void> {
+    const { height, logger, clock } = this.#init;
+    try {
+      this.#recall();
+      while (!this.#stopped && this.#through() < height() && (await this.#walk())) await breathe(clock);
+      await this.#leave();
+    } catch (error) {
+      // Between an anchor and its header, it may be.
+      if (this.#reached !== height()) this.#unreadFrom = NONE;
+      logger.warn({ code: errorCode(error) }, 'retention-waits');
+      this.#schedule(RETRY_MS);
+    }
+  }
+
+  #recall(): void {
+    const { store } = this.#init;
+    if (!this.#isRecalled && store.get(ALL_READ, HEIGHT) !== undefined) {
+      // After a crash it is not to be found.
+      store.delete(ALL_READ, HEIGHT);
+      this.#unreadFrom = undefined;
+    }
+    this.#isRecalled = true;
+  }
+
+  #through(): number {
+    if (this.#reached !== undefined) return this.#reached;
+    const row = this.#init.store.get(PROGRESS, HEIGHT);
+    this.#written = row === undefined ? 0 : Number(new DataView(row.buffer, row.byteOffset).getBigUint64(0));
+    return (this.#reached = this.#written);
+  }
+
+  /**
+   * The next blocks of the chain: what they say becomes rows, the last of a block together with the progress.
+   * @returns false when the next one is not here yet
+   */
+  async #walk(): Promise<boolean> {
+    const { store, height } = this.#init;
+    const isOver = beginSlice();
+    const anchored: Uint8Array[] = [];
+    const before = this.#through();
+    for (let at = before + 1; at <= height(); at += 1) {
+      const found = store.blockAt(at);
+      if (found === undefined) break;
+      anchored.push(...this.#walkBlock(found.block, at));
+      // At least one, however late it is: nobody would come back for the rest.
+      if (isOver()) break;
+    }
+    await this.#readAll(anchored);
+    return this.#through() > before;
+  }
+
+  /** Few waits for the disk: only what looks at earlier rows has them written before. Gives the records anchored. */
+  #walkBlock(block: Uint8Array, height: number): Uint8Array[] {
+    const { state } = this.#init;
+    const anchored: Uint8Array[] = [];
+    const wanted: CID[] = [];
+    let rows: PrivateRow[] = [];
+    let hasRows = false;
+    for (const wire of blockIn(block).transactions) {
+      const { transaction, hash } = this.#init.decode(wire);
+      for (const one of retentionsOf(transaction, hash, state())) {
+        const looksBack = one.kind === 'newest' || one.kind === 'release';
+        if (looksBack && rows.length > 0) {
+          this.#write(rows);
+          rows = [];
+        }
+        rows.push(...this.#rowsOf(one));
+        hasRows = true;
+        if (one.kind === 'record') anchored.push(one.owner);
+        if (one.kind === 'keep') wanted.push(...one.cids);
+      }
+    }
+    this.#init.want(wanted);
+    if (hasRows || height >= this.#written + PROGRESS_BLOCKS) {
+      // Lost with a power cut, the progress is lost as well, and the block is gone through again.
+      this.#write([...rows, [PROGRESS, HEIGHT, uint64(height)]]);
+      this.#written = height;
+    }
+    this.#reached = height;
+    return anchored;
+  }
+
+  #write(rows: readonly PrivateRow[]): void {
+    const { store, links, linked } = this.#init;
+    if (rows.some(([room]) => TO_DO.includes(room))) this.#isIdle = false;
+    store.writeSoon(rows);
+    linked(links.linkedIn(rows));
+  }
+
+  #rowsOf(one: Retention): PrivateRow[] {
+    const { links } = this.#init;
+    switch (one.kind) {
+      case 'keep':
+        return [...links.link(one.owner, one.person, one.cids, CLAIM.attachment), ...this.#ofTheGone(one)];
+      case 'record': {
+        const row = concatBytes(one.person, one.header.bytes);
+        const header = links.link(one.owner, one.person, [one.header], CLAIM.header);
+        return [...header, [UNREAD, one.owner, row], ...this.#ofTheGone(one)];
+      }
+      case 'newest': {
+        const slot = concatBytes(one.person, utf8(one.slot));
+        const before = this.#init.store.get(NEWEST, slot);
+        const isSame = before !== undefined && one.owner !== null && toHex(before) === toHex(one.owner);
+        return [
+          [NEWEST, slot, one.owner],
+          ...(before === undefined || isSame ? [] : this.#replaced(before, one.person)),
+        ];
+      }
+      case 'release':
+        return this.#leaving(one.owner, one.person);
+      case 'forget':
+        return [[FORGETTING, one.person, NONE]];
+    }
+  }
+
+  /** What is linked for a patient who left, before or since, leaves as well. */
+  #ofTheGone({ owner, person }: { owner: Uint8Array; person: Uint8Array }): PrivateRow[] {
+    const { state } = this.#init;
+    const isGone = readPerson(readsOf(state()), person)?.status === 'revoked';
+    return isGone ? [[LEAVING, owner, person]] : [];
+  }
+
+  /** A deposit goes with whatever its holders have dealt since. */
+  #replaced(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
+    const owners = [owner, ...dealsOf(owner, this.#init.state())];
+    return owners.flatMap((one) => this.#leaving(one, person));
+  }
+
+  /** Refused from here on, deleted soon: what the owner alone keeps as far as it is known now. */
+  #leaving(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
+    return [[LEAVING, owner, person], ...this.#init.links.erased(this.#init.links.goingWith(owner))];
+  }
+
+  async #leave(): Promise<void> {
+    const { store } = this.#init;
+    this.#isIdle ||= TO_DO.every((room) => store.range(room, NONE, 1).length === 0);
+    // In between, new blocks are gone through: what they erase is refused at once.
+    if (!this.#isIdle && (await this.#readOn())) return this.wake();
+    if (!this.#isIdle) await this.#letAll();
+    if (store.get(UNSCRUBBED, HEIGHT) === undefined) return;
+    if (store.scrub()) store.delete(UNSCRUBBED, HEIGHT);
+    else this.#schedule(SCRUB_AGAIN_MS);
+  }
+
+  /** Some more of the records that a crash may have left unread. Gives whether there were any. */
+  async #readOn(): Promise<boolean> {
+    if (this.#unreadFrom === undefined) return false;
+    const [rows = []] = this.#pages(UNREAD, this.#unreadFrom);
+    const last = rows.at(-1)?.[0];
+    this.#unreadFrom = last && after(last);
+    await this.#readAll(rows.map(([owner]) => owner));
+    return last !== undefined;
+  }
+
+  async #letAll(): Promise<void> {
+    const { store, links } = this.#init;
+    for (const rows of this.#pages(FORGETTING)) {
+      for (const [person] of rows) {
+        for (let owners = links.ownersBy(person); owners.length > 0; owners = links.ownersBy(person)) {
+          for (const owner of owners) await this.#let(owner, person);
+        }
+        store.delete(FORGETTING, person);
+      }
+    }
+    for (const rows of this.#pages(LEAVING))
+      for (const [owner, person] of rows) await this.#let(owner, person);
+  }
+
+  /** The rows of a room, some at a time: there may be one for every record that other nodes hold. */
+  *#pages(room: string, first: Uint8Array = NONE): Generator<[key: Uint8Array, value: Uint8Array][]> {
+    for (let from = first; ;) {
+      const rows = this.#init.store.range(room, NONE, ROWS_AT_ONCE, from);
+      const last = rows.at(-1)?.[0];
+      if (last === undefined) return;
+      yield rows;
+      from = after(last);
+    }
+  }
+
+  /** Deletes what only `owner` keeps, and then every row about it. */
+  async #let(owner: Uint8Array, person: Uint8Array): Promise<void> {
+    const { store, onRelease, logger } = this.#init;
+    if (this.#stopped) throw new Error('stopped');
+    // Its body may have come after the record was agreed on.
+    await this.#readAll([owner]);
+    const going = this.#init.links.goingWith(owner);
+    store.write(this.#init.links.erased(going));
+    for (const { cid } of going) await this.#init.delete(cid);
+    onRelease(owner);
+    store.write([
+      ...this.#init.links.release(owner, person),
+      [UNREAD, owner, null],
+      [LEAVING, owner, null],
+      TO_BE_SCRUBBED,
+    ]);
+    logger.info({ blocks: going.length }, 'blocks-erased');
+  }
+
+  async #readAll(owners: readonly Uint8Array[]): Promise<void> {
+    const step = inSlices(this.#init.clock);
+    try {
+      for (let i = 0; i < owners.length; i += READ_AT_ONCE) {
+        await step();
+        const rows: PrivateRow[] = [];
+        for (const owner of owners.slice(i, i + READ_AT_ONCE)) rows.push(...(await this.#read(owner)));
+        if (rows.length > 0) this.#write(rows);
+      }
+    } catch (error) {
+      this.#unreadFrom = NONE;
+      throw error;
+    }
+  }
+
+  /** Rows that link the body of a record to it; none while its header is not here. */
+  async #read(owner: Uint8Array): Promise<PrivateRow[]> {
+    const { store, links, bodyOf } = this.#init;
+    const row = store.get(UNREAD, owner);
+    if (row === undefined) return [];
+    const person = row.slice(0, ID_BYTES);
+    const body = await bodyOf(CID.decode(row.slice(ID_BYTES)));
+    // Asked again: while the header was read, the record may have left with everything.
+    if (body === undefined || store.get(UNREAD, owner) === undefined) return [];
+    const claimed = links.link(owner, person, body, CLAIM.body);
+    // A record that is leaving takes what it names along and brings nothing back.
+    const isLeaving = store.get(LEAVING, owner) !== undefined;
+    const rows = isLeaving ? claimed.filter(([, , value]) => value !== null) : claimed;
+    return [...rows, [UNREAD, owner, null]];
+  }
+}
+
+const after = (key: Uint8Array): Uint8Array => concatBytes(key, Uint8Array.of(0));

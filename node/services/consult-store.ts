@@ -1,0 +1,111 @@
+import { concatBytes, decode, encode, equalBytes } from '#crypto';
+import { readPerson } from '#consensus/ledger';
+import type { Get, Grant } from '#consensus/ledger';
+import { ADVICE_NOTES_MAX, ADVICE_THREADS_MAX } from '#client/sdk';
+import type { AdviceThread } from '#client/sdk';
+import type { LedgerStore, PrivateRow } from '#storage';
+
+/** reader | grant -> `Thread`: small, since every open page asks for them again and again. */
+const THREADS = 'advice-threads';
+/** reader | grant | note -> box */
+const BOXES = 'advice-boxes';
+const ID_BYTES = 32;
+const THREAD_BYTES_MAX = 8 * 1024;
+/** After the day on which the grant was to end. Advice that is to last belongs into the record. */
+export const ADVICE_KEPT_MS = 366 * 86_400_000;
+
+export type AdviceRows = Pick<LedgerStore, 'get' | 'write' | 'range' | 'list' | 'scrub'>;
+
+export interface KeptNote {
+  readonly note: Uint8Array;
+  /** The reader wrote it. */
+  readonly isOwn: boolean;
+  readonly box: Uint8Array;
+}
+
+interface Thread extends Omit<AdviceThread, 'grant'> {
+  readonly notes: readonly Omit<KeptNote, 'box'>[];
+  readonly newestMs: number;
+  readonly untilMs: number;
+}
+
+/** Sealed notes under grants, for the people of this institution: rows of this node alone. */
+export class AdviceShelf {
+  readonly #rows: AdviceRows;
+  /** Deleted rows may still lie in the logs of the database. */
+  #isUnscrubbed = false;
+
+  constructor(rows: AdviceRows) {
+    this.#rows = rows;
+  }
+
+  /** False when its writer has written too many under this grant. */
+  hasRoom(reader: Uint8Array, grant: Uint8Array, { note, isOwn }: Omit<KeptNote, 'box'>): boolean {
+    const notes = this.#thread(concatBytes(reader, grant))?.notes ?? [];
+    const isKnown = notes.some((one) => equalBytes(one.note, note));
+    return isKnown || notes.filter((one) => one.isOwn === isOwn).length < ADVICE_NOTES_MAX;
+  }
+
+  /** Durable when it returns. What was said stays said: a note that is there is not written over. @returns whether it is new */
+  keep(reader: Uint8Array, grant: Grant, { note, isOwn, box }: KeptNote, nowMs: number): boolean {
+    const key = concatBytes(reader, grant.id);
+    const { notes = [], unread = 0 } = this.#thread(key) ?? {};
+    if (notes.some((one) => equalBytes(one.note, note))) return false;
+    const thread: Thread = {
+      patient: grant.patient,
+      isIssuer: equalBytes(reader, grant.issuer),
+      unread: unread + (isOwn ? 0 : 1),
+      notes: [...notes, { note, isOwn }],
+      newestMs: nowMs,
+      untilMs: grant.expiresAtMs + ADVICE_KEPT_MS,
+    };
+    this.#rows.write([
+      [THREADS, key, encode({ ...thread })],
+      [BOXES, concatBytes(key, note), box],
+    ]);
+    return true;
+  }
+
+  threads(reader: Uint8Array): AdviceThread[] {
+    return this.#rows
+      .range(THREADS, reader, -1)
+      .map(([key, value]) => ({ ...threadOf(value), grant: key.slice(ID_BYTES) }))
+      .toSorted((a, b) => b.newestMs - a.newestMs)
+      .slice(0, ADVICE_THREADS_MAX)
+      .map(({ grant, patient, isIssuer, unread }) => ({ grant, patient, isIssuer, unread }));
+  }
+
+  /** They count as read from now on. */
+  read(reader: Uint8Array, grant: Uint8Array): KeptNote[] {
+    const key = concatBytes(reader, grant);
+    const thread = this.#thread(key);
+    if (thread === undefined) return [];
+    if (thread.unread > 0) this.#rows.write([[THREADS, key, encode({ ...thread, unread: 0 })]]);
+    return thread.notes.flatMap((one) => {
+      const box = this.#rows.get(BOXES, concatBytes(key, one.note));
+      return box === undefined ? [] : [{ ...one, box }];
+    });
+  }
+
+  /** Deletes what is too old, and what is about a patient who left for good. */
+  sweep(get: Get, nowMs: number): void {
+    const gone = [...this.#rows.list(THREADS)].flatMap(([key, value]): PrivateRow[] => {
+      const { patient, untilMs, notes } = threadOf(value);
+      if (nowMs < untilMs && readPerson(get, patient)?.status !== 'revoked') return [];
+      return [
+        [THREADS, key, null],
+        ...notes.map(({ note }): PrivateRow => [BOXES, concatBytes(key, note), null]),
+      ];
+    });
+    if (gone.length > 0) this.#rows.write(gone);
+    if (gone.length > 0 || this.#isUnscrubbed) this.#isUnscrubbed = !this.#rows.scrub();
+  }
+
+  #thread(key: Uint8Array): Thread | undefined {
+    const value = this.#rows.get(THREADS, key);
+    return value === undefined ? undefined : threadOf(value);
+  }
+}
+
+/** Written by this node alone. */
+const threadOf = (value: Uint8Array): Thread => decode(value, THREAD_BYTES_MAX) as unknown as Thread;

@@ -1,0 +1,338 @@
+import { createHash } from 'node:crypto';
+import { equalBytes, linkOfDigest, toHex } from '#crypto';
+import type { CID } from '#crypto';
+import {
+  attachmentsOf,
+  CONSORTIUM,
+  readCount,
+  readItem,
+  readNonce,
+  readPerson,
+  readProposal,
+  readsOf,
+} from '#consensus/ledger';
+import type { DecodedTransaction, Refusal } from '#consensus/ledger';
+import { LOG_BYTES_MAX, rosterKeys } from '#client/sdk';
+import type { LaneStretch, NodeStatus } from '#client/sdk';
+import type { Network } from '#node/network';
+import { TagIndex } from '#node/runtime';
+import type {
+  BlockRetention,
+  LedgerApplication,
+  PastBlocks,
+  RecordLog,
+  TransactionRelay,
+  UnfinishedBlocks,
+} from '#node/runtime';
+import { StorageError } from '#storage';
+import type { DiskSpace, LedgerStore } from '#storage';
+import { concernsIn } from './notification-targets.ts';
+import { collectConversions, collectReleases } from './conversion-collector.ts';
+import type { ConversionsInit } from './conversion-collector.ts';
+import type { DirectoryService } from './directory-service.ts';
+import { collectHardenings } from './passphrase-hardening.ts';
+import { collectIdentities } from './identity-collector.ts';
+import type { IdentityOracle } from './identity-oracle.ts';
+import { Looks } from './viewer-presence.ts';
+import { RecoveredAccounts } from '../indexes/recovered-accounts.ts';
+import { ServiceError } from './service-types.ts';
+import type {
+  Account,
+  IdentityKeyStatement,
+  NodeServices,
+  RecordedBackup,
+  ServiceEvent,
+  Shelf,
+  StorageReceipt,
+} from './service-types.ts';
+
+export interface NodeServicesInit extends Omit<ConversionsInit, 'request' | 'state'> {
+  identityKey: IdentityKeyStatement;
+  signHost: NodeServices['signHost'];
+  backups: () => RecordedBackup[];
+  oracle: IdentityOracle;
+  institutions(): readonly Uint8Array[];
+  chainId: Uint8Array;
+  now(): number;
+  /** The longest that a submission waits for its block. */
+  submitTimeoutMs: number;
+  genesis: Uint8Array;
+  application: LedgerApplication;
+  relay: TransactionRelay;
+  store: LedgerStore;
+  past: Pick<PastBlocks, 'progress'>;
+  retention: Pick<BlockRetention, 'seen'>;
+  recordLog: Pick<RecordLog, 'read'>;
+  directory: Pick<DirectoryService, 'read'>;
+  unfinished: Pick<UnfinishedBlocks, 'stage'>;
+  disk: Pick<DiskSpace, 'require'>;
+  network: Network;
+  advice: NodeServices['advice'];
+  ownBoxes: NodeServices['ownBoxes'];
+  safekeeping: { keep(shelf: Shelf): { changed(): void; end(): void } };
+  status(): NodeStatus;
+  /** False when so few validators are in reach that nothing can commit. */
+  quorumInReach(): boolean;
+  subscribe(listener: (event: ServiceEvent) => void): () => void;
+  collectReceipts(
+    args: { patient: Uint8Array; headers: CID[] },
+    options: { signal: AbortSignal },
+  ): Promise<StorageReceipt[]>;
+  /** Brings blocks to f+1 nodes. */
+  spread(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
+}
+
+/** The services of a running node, over its parts. */
+export function createNodeServices(init: NodeServicesInit): NodeServices {
+  const { application, network, store } = init;
+  const get = (key: Uint8Array): Uint8Array | undefined => readsOf(application.state)(key);
+  const looks = new Looks(init);
+  application.onCommit(({ events }) => looks.committed(events));
+  const recovered = new RecoveredAccounts(store, get);
+  application.onCommit(({ events }) => recovered.committed(events));
+  const tagIndex = new TagIndex({ recordLog: init.recordLog, state: () => application.state });
+  const holders: ConversionsInit = {
+    ...init,
+    state: () => application.state,
+    request: (node, protocol, bytes, options) => network.request(node, protocol, bytes, options),
+  };
+  return {
+    nodeId: init.nodeId,
+    chainId: init.chainId,
+    status: () => init.status(),
+    genesis: () => init.genesis,
+    head: () => application.certifiedHead(),
+    changes: () => application.changes(),
+    onEvent: (listener) => init.subscribe(listener),
+    describe: (transaction) => {
+      const { sender, kind, body } = decoded(init, transaction).transaction;
+      const profile = kind === 'person.register' ? body.profile : null;
+      return profile === null ? { sender, kind } : { sender, kind, profile: String(profile) };
+    },
+    submit: (transaction, { signal }) => submit(init, transaction, signal),
+    read: (keys) => {
+      looks.read(keys);
+      return readProven(application, keys);
+    },
+    isWatched: (device, { signal }) => looks.isLookedAt(readPerson(get, device)?.owner ?? device, signal),
+    institutions: () => {
+      const { institutions, admissions } = institutionsIn(get);
+      return { ...readProven(application, rosterKeys(institutions, admissions)), institutions, admissions };
+    },
+    log: (patient, lanes) => anchorsIn(init.recordLog, patient, lanes),
+    tags: (patient, tags, { signal }) => tagsIn(tagIndex, { patient, tags }, signal),
+    directory: (question) => init.directory.read(question),
+    ledgerBlock: (height) => store.blockAt(height),
+    concerns: (height) => {
+      const found = store.blockAt(height);
+      if (found === undefined) return [];
+      return concernsIn(found.block, { nodeId: init.nodeId, get, decode: application.decode });
+    },
+    account: (id) => accountOf(get, id),
+    recoveredAccount: (keys) => recovered.find(keys),
+    ...storeCalls(init),
+    refusals: (reader) => init.proxy.refusals(reader),
+    backups: ({ role, home }) => {
+      if (role !== 'administrator' || !equalBytes(home, init.nodeId)) throw new ServiceError('forbidden');
+      return init.backups();
+    },
+    advice: init.advice,
+    ownBoxes: init.ownBoxes,
+    safekeep: (shelf) => init.safekeeping.keep(shelf),
+    identityKey: () => init.identityKey,
+    identities: (args, { signal }) => collectIdentities({ ...init, ...holders }, args, signal),
+    hardenings: (args, { signal }) => collectHardenings({ ...init, ...holders }, args, signal),
+    signHost: init.signHost,
+    conversions: (args, { signal }) => collectConversions(holders, args, signal),
+    releases: (args, { signal }) => collectReleases(holders, args, signal),
+  };
+}
+
+type StoreCalls = Pick<NodeServices, 'putBlocks' | 'getBlock' | 'getBlockHere' | 'receipts'>;
+
+const storeCalls = (init: NodeServicesInit): StoreCalls => {
+  const { network } = init;
+  return {
+    receipts: async (args, { signal }) => {
+      try {
+        return await init.collectReceipts(args, { signal });
+      } catch (cause) {
+        throw new ServiceError('not-enough-holders', {}, { cause });
+      }
+    },
+    putBlocks: async (blocks, person) => {
+      const addressed = blocks.map(({ codec, bytes }) => ({ cid: addressOf(codec, bytes), bytes }));
+      await admitBlocks(init, addressed, person);
+      // All at once: the store makes durable together what comes together.
+      await Promise.all(addressed.map(({ cid, bytes }) => keep(network, cid, bytes)));
+      return addressed.map(({ cid }) => cid);
+    },
+    getBlock: async (cid, { signal }) => {
+      try {
+        const bytes = await network.blocks.get(cid, { signal });
+        await init.retention.seen(cid);
+        return bytes;
+      } catch (cause) {
+        throw new ServiceError('block-unavailable', {}, { cause });
+      }
+    },
+    getBlockHere: async (cid) => {
+      const bytes = await network.blocks.getHere(cid);
+      if (bytes !== undefined) await init.retention.seen(cid);
+      return bytes;
+    },
+  };
+};
+
+/** @throws ServiceError `unavailable` before the first block */
+function readProven(application: LedgerApplication, keys: Uint8Array[]): ReturnType<NodeServices['read']> {
+  const head = application.certifiedHead();
+  if (head === undefined) throw new ServiceError('unavailable', { reason: 'no-certified-block-yet' });
+  return { header: head.header, certificate: head.certificate, proof: application.state.prove(keys) };
+}
+
+/** @throws ServiceError `not-found`, `unavailable` */
+export function anchorsIn(
+  recordLog: Pick<RecordLog, 'read'>,
+  patient: Uint8Array,
+  lanes: readonly LaneStretch[],
+): Uint8Array[] {
+  const anchors = recordLog.read(patient, lanes, LOG_BYTES_MAX);
+  if (anchors === undefined) throw new ServiceError('unavailable', { reason: 'log-not-written-yet' });
+  if (anchors.length === 0) throw new ServiceError('not-found');
+  return anchors;
+}
+
+/** @throws ServiceError `not-found` */
+async function tagsIn(
+  tagIndex: TagIndex,
+  { patient, tags }: { readonly patient: Uint8Array; readonly tags: Uint8Array },
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  const found = await tagIndex.find(patient, tags, signal);
+  if (found === undefined) throw new ServiceError('not-found');
+  return found;
+}
+
+/** Ids of every institution that ever belonged, in order of share index, and of the proposals that admitted some. */
+export function institutionsIn(get: (key: Uint8Array) => Uint8Array | undefined): {
+  institutions: Uint8Array[];
+  admissions: Uint8Array[];
+} {
+  const all = (list: 'institutions' | 'proposals'): Uint8Array[] =>
+    Array.from({ length: readCount(get, list, CONSORTIUM) }, (_, i) =>
+      readItem(get, list, CONSORTIUM, i),
+    ).filter((id) => id !== undefined);
+  const admissions = all('proposals').filter((id) => {
+    const proposal = readProposal(get, id);
+    return proposal?.kind === 'admit' && proposal.status === 'decided';
+  });
+  return { institutions: all('institutions'), admissions };
+}
+
+/** In native code: a block of a megabyte must not hold up the agreement. */
+const addressOf = (codec: 'raw' | 'dag-cbor', bytes: Uint8Array): CID =>
+  linkOfDigest(codec, new Uint8Array(createHash('sha256').update(bytes).digest()));
+
+/** @throws ServiceError `storage-full`, `quota-reached` */
+async function admitBlocks(
+  { disk, unfinished }: NodeServicesInit,
+  blocks: readonly { cid: CID; bytes: Uint8Array }[],
+  person: Uint8Array | undefined,
+): Promise<void> {
+  try {
+    await disk.require(blocks.reduce((sum, { bytes }) => sum + bytes.length, 0));
+  } catch (cause) {
+    throw storageFailure(cause);
+  }
+  if (!unfinished.stage(blocks, person)) throw new ServiceError('quota-reached');
+}
+
+/** @throws ServiceError `storage-full`, and `forbidden` for what was erased: it does not come back */
+async function keep(network: Network, cid: CID, bytes: Uint8Array): Promise<void> {
+  try {
+    await network.blocks.put(cid, bytes);
+  } catch (cause) {
+    throw storageFailure(cause);
+  }
+}
+
+function storageFailure(cause: unknown): unknown {
+  if (!(cause instanceof StorageError)) return cause;
+  if (cause.code === 'disk-full') return new ServiceError('storage-full', {}, { cause });
+  if (cause.code === 'block-erased') return new ServiceError('forbidden', { reason: cause.code }, { cause });
+  return cause;
+}
+
+function decoded({ application }: NodeServicesInit, wire: Uint8Array): DecodedTransaction {
+  try {
+    return application.decode(wire);
+  } catch (cause) {
+    throw new ServiceError('malformed', { part: 'transaction' }, { cause });
+  }
+}
+
+async function submit(
+  init: NodeServicesInit,
+  transaction: Uint8Array,
+  signal: AbortSignal,
+): Promise<{ hash: Uint8Array; height: number }> {
+  const { hash, transaction: sent } = decoded(init, transaction);
+  // Its nonce is used up if it is in a block: only then it is looked for.
+  const isSpent = sent.nonce < readNonce(readsOf(init.application.state), sent.sender);
+  const committed = isSpent ? init.store.findTransaction(hash) : undefined;
+  if (committed !== undefined) return { hash, height: committed.height };
+  if (!init.quorumInReach()) throw new ServiceError('no-quorum', { transaction: toHex(hash) });
+  const attachments = attachmentsOf(sent);
+  if (attachments.length > 0) await spreadAttachments(init, attachments, signal);
+  // The wait begins before the transaction is in, or a quick block would be missed.
+  const { settlement, giveUp } = init.application.mempool.watch(hash, signal);
+  const admission = init.relay.submit(transaction);
+  if (admission.kind !== 'new' && admission.kind !== 'known') {
+    giveUp();
+    if (admission.kind === 'refused') throw refused(init, admission.refusal);
+    if (admission.kind === 'full') throw new ServiceError('mempool-full');
+    throw new ServiceError('malformed', { part: 'transaction' });
+  }
+  // Not `AbortSignal.timeout`: that goes off for each, long after its block.
+  const cancel = init.setTimeout(giveUp, init.submitTimeoutMs);
+  const outcome = await settlement;
+  cancel();
+  if (outcome.kind === 'refused') throw refused(init, outcome.refusal);
+  if (outcome.kind === 'given-up')
+    throw new ServiceError('not-committed-in-time', { transaction: toHex(hash) });
+  return { hash, height: outcome.height };
+}
+
+/** What the transaction links is on f+1 nodes before it goes out: a committed grant must not hang on one disk. */
+async function spreadAttachments(
+  init: NodeServicesInit,
+  attachments: readonly CID[],
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await init.spread(attachments, { signal });
+  } catch (cause) {
+    throw new ServiceError('not-enough-holders', {}, { cause });
+  }
+}
+
+function refused({ past }: NodeServicesInit, refusal: Refusal): ServiceError {
+  // It may be in a block that is not here yet: who is told that his nonce is used signs the same again.
+  if (refusal.code === 'nonce-used' && past.progress !== undefined)
+    return new ServiceError('unavailable', { reason: 'blocks-not-here-yet' });
+  return new ServiceError('refused-by-ledger', { refusal: refusal.code, ...refusal.facts });
+}
+
+function accountOf(get: (key: Uint8Array) => Uint8Array | undefined, id: Uint8Array): Account | undefined {
+  const person = readPerson(get, id);
+  if (person === undefined) return undefined;
+  return {
+    id: person.id,
+    kind: person.role === 'device' ? 'device' : 'person',
+    role: person.role,
+    state: person.status,
+    home: person.home,
+    signPublicKey: person.keys.sign,
+  };
+}

@@ -1,0 +1,144 @@
+import { decode, DOMAIN, encode, equalBytes, signTagged, verifyTagged } from '#crypto';
+import type { Backend, NodeKeys } from '#crypto';
+import { quorum } from '#consensus';
+import type { ValidatorSet } from '#consensus';
+import { decodeEnd, DIRECTORY_LINES_MAX, directoryRootBytes } from '#client/sdk';
+import type { Clock, DirectoryLists, DirectoryVersion } from '#node/runtime';
+import { ServiceError } from './service-types.ts';
+import type { DirectoryAnswer, DirectoryQuestion } from './service-types.ts';
+
+export const DIRECTORY_PROTOCOL = '/phr/directory/1.0.0';
+export const DIRECTORY_MESSAGE_BYTES_MAX = 128;
+export const DIRECTORY_CONCURRENT_MAX = 16;
+const TIMEOUT_MS = 3_000;
+/** A block reaches the others moments earlier or later. */
+const WAIT_MS = 2_000;
+const POLL_MS = 25;
+
+export interface DirectoryInit {
+  readonly backend: Backend;
+  readonly keys: NodeKeys;
+  readonly clock: Clock;
+  readonly lists: Pick<DirectoryLists, 'newest' | 'at' | 'read'>;
+  validatorsAt(height: number): ValidatorSet;
+  certifiedHead(): { header: Uint8Array; certificate: Uint8Array; decoded: { height: number } } | undefined;
+  request(
+    node: Uint8Array,
+    protocol: `/phr/${string}`,
+    bytes: Uint8Array,
+    options: { signal: AbortSignal; bytesMax: number; timeoutMs: number },
+  ): Promise<Uint8Array>;
+}
+
+/** Lists that as many validators have signed as certify a block. */
+interface Signed extends DirectoryVersion {
+  readonly header: Uint8Array;
+  readonly certificate: Uint8Array;
+  readonly signatures: readonly { node: Uint8Array; signature: Uint8Array }[];
+}
+
+/**
+ * Gives out the lists of the directory with what proves that nothing is left out: the other validators sign the root of all
+ * lists, and learn nothing of which one somebody reads.
+ */
+export class DirectoryService {
+  readonly #init: DirectoryInit;
+  #signed: { readonly height: number; readonly version: Promise<Signed> } | undefined;
+
+  constructor(init: DirectoryInit) {
+    this.#init = init;
+  }
+
+  /** Answers a member: this node's signature for a height, or nothing when it has no lists of it. */
+  async answer(question: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const { clock, lists } = this.#init;
+    const height = decode(question, DIRECTORY_MESSAGE_BYTES_MAX);
+    if (typeof height !== 'number') return new Uint8Array();
+    const until = clock.now() + WAIT_MS;
+    for (;;) {
+      const version = lists.at(height);
+      if (version !== undefined) return this.#sign(version);
+      const isNext = height === (lists.newest()?.height ?? 0) + 1;
+      if (!isNext || signal.aborted || clock.now() >= until) return new Uint8Array();
+      await new Promise<void>((resolve) => void clock.setTimeout(resolve, POLL_MS));
+    }
+  }
+
+  /** @throws ServiceError `unavailable` while there are no lists, or too few nodes have the same */
+  async read(question: DirectoryQuestion): Promise<DirectoryAnswer> {
+    const { lists } = this.#init;
+    const fresh = question.lists.filter(({ before }) => before === undefined).map(({ list }) => list);
+    const signed = fresh.length === 0 ? undefined : await this.#newest();
+    const lines = Math.min(question.lines, Math.floor(DIRECTORY_LINES_MAX / question.lists.length));
+    return {
+      ...(signed && { ends: { ...signed, root: signed.ends.root, proof: signed.ends.prove(fresh) } }),
+      lists: question.lists.map(({ list, before }) => {
+        const end = before ?? countOf(signed, list);
+        return lists.read(list, Math.max(0, end - lines), end);
+      }),
+    };
+  }
+
+  /** Asks the others once for each block. */
+  async #newest(): Promise<Signed> {
+    const { lists, certifiedHead } = this.#init;
+    const version = lists.newest();
+    const head = certifiedHead();
+    if (version === undefined || head?.decoded.height !== version.height)
+      throw new ServiceError('unavailable', { reason: 'directory-not-written-yet' });
+    if (this.#signed?.height === version.height) return await this.#signed.version;
+    const { header, certificate } = head;
+    const gathered = this.#gather(version).then((signatures) => ({
+      ...version,
+      header,
+      certificate,
+      signatures,
+    }));
+    const own = { height: version.height, version: gathered };
+    this.#signed = own;
+    try {
+      return await gathered;
+    } catch (error) {
+      if (this.#signed === own) this.#signed = undefined;
+      throw error;
+    }
+  }
+
+  async #gather(version: DirectoryVersion): Promise<Signed['signatures']> {
+    const { backend, keys, request, validatorsAt } = this.#init;
+    const validators = validatorsAt(version.height);
+    const needed = quorum(validators.length);
+    const signatures: { node: Uint8Array; signature: Uint8Array }[] = [];
+    const enough = new AbortController();
+    const options = { signal: enough.signal, bytesMax: DIRECTORY_MESSAGE_BYTES_MAX, timeoutMs: TIMEOUT_MS };
+    const said = directoryRootBytes(version.blockHash, version.ends.root);
+    await Promise.all(
+      validators.map(async ({ id, publicKey }) => {
+        const isSelf = equalBytes(id, keys.id);
+        // Away, of an older release, or with other lists: the others do as well.
+        const signature = isSelf
+          ? this.#sign(version)
+          : await request(id, DIRECTORY_PROTOCOL, encode(version.height), options).catch(
+              () => new Uint8Array(),
+            );
+        if (!verifyTagged(backend, DOMAIN.listRoot, said, signature, publicKey)) return;
+        if (signatures.push({ node: id, signature }) >= needed) enough.abort();
+      }),
+    );
+    if (signatures.length < needed)
+      throw new ServiceError('unavailable', { reason: 'directory-not-confirmed', nodes: signatures.length });
+    return signatures.slice(0, needed);
+  }
+
+  #sign({ blockHash, ends }: DirectoryVersion): Uint8Array {
+    const { backend, keys } = this.#init;
+    const said = directoryRootBytes(blockHash, ends.root);
+    return signTagged(backend, DOMAIN.listRoot, said, keys.validator.secretKey);
+  }
+}
+
+/** How many lines a list has; 0 for one that does not exist. */
+function countOf(signed: Signed | undefined, list: Uint8Array): number {
+  const end = signed?.ends.get(list);
+  return end === undefined ? 0 : decodeEnd(end).count;
+}

@@ -1,0 +1,146 @@
+import {
+  concatBytes,
+  CryptoError,
+  decode,
+  DOMAIN,
+  encode,
+  equalBytes,
+  expectBytes,
+  expectMap,
+  signTagged,
+  toHex,
+  utf8,
+} from '#crypto';
+import type { Backend, NodeKeys } from '#crypto';
+import { evaluateIdentities } from '#crypto/identity';
+import type { IdentityKeys } from '#crypto/identity';
+import { HourlyLimit } from './hourly-rate-limit.ts';
+import type { HardeningAnswer } from './service-types.ts';
+
+export const HARDENING_PROTOCOL = '/phr/hardening/1.0.0';
+export const HARDENING_MESSAGE_BYTES_MAX = 512;
+export const HARDENING_CONCURRENT_MAX = 16;
+/**
+ * Evaluations for the accounts of one institution in an hour: more than its staff and patients sign in, and some 90
+ * million guesses in a year, where the page takes no passphrase that is found in 10 thousand million.
+ */
+export const HARDENINGS_PER_HOUR = 10_000;
+/** Institutions that a sign-in asks first: those that belong longest, since most accounts know them. */
+const ASKED_FIRST = 3;
+const TIMEOUT_MS = 3_000;
+/** Others are waited for so long once one has answered. */
+const GRACE_MS = 200;
+
+interface HardenerInit {
+  readonly backend: Backend;
+  readonly chainId: Uint8Array;
+  readonly keys: NodeKeys;
+  readonly hardeningKeys: IdentityKeys;
+  readonly clock: { now(): number };
+}
+
+/** An institution's part in the passphrases of others (SCHEME 7). It sees random points, and how many there are. */
+export class Hardener {
+  readonly #init: HardenerInit;
+  readonly #limit: HourlyLimit;
+  readonly #signature: Uint8Array;
+
+  constructor(init: HardenerInit) {
+    this.#init = init;
+    this.#limit = new HourlyLimit(HARDENINGS_PER_HOUR, init.clock);
+    const { backend, chainId, keys, hardeningKeys } = init;
+    const said = concatBytes(chainId, keys.id, hardeningKeys.publicKey);
+    this.#signature = signTagged(backend, DOMAIN.hardeningKey, said, keys.validator.secretKey);
+  }
+
+  /** Answers a member: canonical `{ evaluated, proof, publicKey, signature }`, or `{}` when it refuses. */
+  answer(from: Uint8Array, blinded: Uint8Array): Uint8Array {
+    const { backend, hardeningKeys } = this.#init;
+    if (!this.#limit.take(toHex(from), 1)) return encode({});
+    try {
+      const { evaluated, proof } = evaluateIdentities(backend, hardeningKeys, [blinded]);
+      const { publicKey } = hardeningKeys;
+      return encode({ evaluated: evaluated[0], proof, publicKey, signature: this.#signature });
+    } catch (error) {
+      if (error instanceof CryptoError) return encode({});
+      throw error;
+    }
+  }
+}
+
+/** The node's signed statement that it answers under this host name, with which a client checks the node's id (SCHEME 7). */
+export function signHost(
+  { backend, chainId, keys }: Pick<HardenerInit, 'backend' | 'chainId' | 'keys'>,
+  host: string,
+): Uint8Array {
+  const statement = concatBytes(chainId, keys.id, utf8(host));
+  return signTagged(backend, DOMAIN.nodeHost, statement, keys.validator.secretKey);
+}
+
+export interface HardeningInit {
+  readonly nodeId: Uint8Array;
+  /** Members, those that belong longest first. */
+  institutions(): readonly Uint8Array[];
+  request(
+    node: Uint8Array,
+    protocol: `/phr/${string}`,
+    bytes: Uint8Array,
+    options: { signal: AbortSignal; bytesMax: number; timeoutMs: number },
+  ): Promise<Uint8Array>;
+  setTimeout(run: () => void, ms: number): () => void;
+}
+
+/**
+ * Puts a blinded point to other institutions: to all for a new passphrase, so that any of them is enough later; to a few
+ * for a sign-in, and to the rest when none of these is in reach. Who asked judges the answers.
+ */
+export async function collectHardenings(
+  init: HardeningInit,
+  { blinded, isNew }: { readonly blinded: Uint8Array; readonly isNew: boolean },
+  signal: AbortSignal,
+): Promise<HardeningAnswer[]> {
+  const others = init.institutions().filter((id) => !equalBytes(id, init.nodeId));
+  if (isNew) return await askAll(init, others, blinded, signal, TIMEOUT_MS);
+  const first = await askAll(init, others.slice(0, ASKED_FIRST), blinded, signal, GRACE_MS);
+  return first.length > 0 ? first : await askAll(init, others.slice(ASKED_FIRST), blinded, signal, GRACE_MS);
+}
+
+/** What came when all have answered or failed, or `graceMs` after the first answer. */
+async function askAll(
+  { request, setTimeout }: HardeningInit,
+  nodes: readonly Uint8Array[],
+  blinded: Uint8Array,
+  signal: AbortSignal,
+  graceMs: number,
+): Promise<HardeningAnswer[]> {
+  const answers: HardeningAnswer[] = [];
+  const waited = Promise.withResolvers<void>();
+  let cancel: (() => void) | undefined;
+  const options = { signal, bytesMax: HARDENING_MESSAGE_BYTES_MAX, timeoutMs: TIMEOUT_MS };
+  const asked = nodes.map(async (node) => {
+    try {
+      answers.push(answerOf(node, await request(node, HARDENING_PROTOCOL, blinded, options)));
+      cancel ??= setTimeout(() => waited.resolve(), graceMs);
+    } catch {
+      // Away, of an older release, or at its limit: others do as well.
+    }
+  });
+  await Promise.race([Promise.all(asked), waited.promise]);
+  cancel?.();
+  return [...answers];
+}
+
+function answerOf(node: Uint8Array, reply: Uint8Array): HardeningAnswer {
+  const map = expectMap(
+    decode(reply, HARDENING_MESSAGE_BYTES_MAX),
+    ['evaluated', 'proof', 'publicKey', 'signature'],
+    'hardening',
+  );
+  return {
+    node,
+    evaluated: expectBytes(map.evaluated, 32, 'evaluated'),
+    proof: expectBytes(map.proof, 64, 'proof'),
+    publicKey: expectBytes(map.publicKey, 32, 'publicKey'),
+    signature: expectBytes(map.signature, 64, 'signature'),
+  };
+}

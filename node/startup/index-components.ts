@@ -1,0 +1,35 @@
+import { DirectoryLists, RecordLog, withBlocks } from '#node/runtime';
+import {
+  DIRECTORY_CONCURRENT_MAX,
+  DIRECTORY_MESSAGE_BYTES_MAX,
+  DIRECTORY_PROTOCOL,
+  DirectoryService,
+} from '#node/services';
+import type { Member } from './node-context.ts';
+import type { Parts } from './components.ts';
+
+/** What a node makes of the committed blocks for those who ask: the logs of records, and the lists of people, which members sign for each other. */
+export function openLists(
+  member: Member,
+  { application, network, ...parts }: Pick<Parts, 'application' | 'store' | 'network'>,
+): Pick<Parts, 'recordLog' | 'directory' | 'directoryLists'> {
+  const { clock, logger } = member;
+  const { decode } = application;
+  const store = withBlocks(parts.store, (at) => application.blockAt(at));
+  const height = (): number => application.height;
+  const recordLog = new RecordLog({ store, clock, logger, state: () => application.state, height, decode });
+  const directoryLists = new DirectoryLists({ store, clock, logger, height, decode });
+  const directory = new DirectoryService({
+    ...member,
+    lists: directoryLists,
+    validatorsAt: (at) => application.validatorsAt(at),
+    certifiedHead: () => application.certifiedHead(),
+    request: (node, protocol, bytes, options) => network.request(node, protocol, bytes, options),
+  });
+  network.handle(DIRECTORY_PROTOCOL, (_from, bytes, signal) => directory.answer(bytes, signal), {
+    requestBytesMax: DIRECTORY_MESSAGE_BYTES_MAX,
+    responseBytesMax: DIRECTORY_MESSAGE_BYTES_MAX,
+    concurrentMax: DIRECTORY_CONCURRENT_MAX,
+  });
+  return { recordLog, directory, directoryLists };
+}

@@ -1,0 +1,200 @@
+import { concatBytes, decode, encode, equalBytes, toHex, uint64, utf8 } from '#crypto';
+import type { Backend } from '#crypto';
+import { asInteger, bodyMatchesHeader, ConsensusError, decodeBlock, encodeHeader } from '#consensus';
+import { hashHeader, HEIGHT_MAX } from '#consensus';
+import type { Block } from '#consensus';
+import { hashTransaction, ValidatorHistory } from '#consensus/ledger';
+import type { Genesis } from '#consensus/ledger';
+import type { LedgerStore, PrivateRow, StoredBlock } from '#storage';
+import { inSlices } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { decodeWire, encodeWire, RANGE_BLOCKS_MAX, RANGE_BYTES_MAX } from '../consensus/messages.ts';
+import type { CertifiedBytes } from '../consensus/messages.ts';
+import type { LedgerApplication } from '../ledger/ledger-application.ts';
+import { errorCode } from '../runtime/logger.ts';
+import type { Logger } from '../runtime/logger.ts';
+
+export const PAST_PROTOCOL = '/phr/past/1.0.0';
+export const PAST_REQUEST_BYTES_MAX = 16;
+
+/** While blocks are missing: up to which height none is, and the height that the chain has leapt to. */
+const ROOM = 'past-blocks';
+const KEY = utf8('progress');
+const RETRY_MS = 5_000;
+
+interface Progress {
+  readonly done: number;
+  readonly all: number;
+}
+
+/** The row by which a chain knows that blocks are missing once it has leapt from its head to a height. */
+export const leapRow = (store: Pick<LedgerStore, 'get'>, from: number, to: number): PrivateRow =>
+  pastRow({ done: readPast(store)?.done ?? from, all: to });
+
+const pastRow = ({ done, all }: Progress): PrivateRow => [ROOM, KEY, concatBytes(uint64(done), uint64(all))];
+
+/** Of the blocks before the one that a chain has leapt to, how many are there; undefined when it is whole. */
+export function readPast(store: Pick<LedgerStore, 'get'>): Progress | undefined {
+  const row = store.get(ROOM, KEY);
+  if (row === undefined) return undefined;
+  const view = new DataView(row.buffer, row.byteOffset);
+  return { done: Number(view.getBigUint64(0)), all: Number(view.getBigUint64(8)) };
+}
+
+/** Certified blocks from a height on, as many as fit; none when this node lacks the first. */
+export function answerPast(application: Pick<LedgerApplication, 'blockAt'>, request: Uint8Array): Uint8Array {
+  const from = asInteger(decode(request, PAST_REQUEST_BYTES_MAX), 1, HEIGHT_MAX, 'height');
+  const blocks: CertifiedBytes[] = [];
+  let bytes = 0;
+  while (blocks.length < RANGE_BLOCKS_MAX) {
+    const found = application.blockAt(from + blocks.length);
+    bytes += found === undefined ? 0 : found.block.length + found.certificate.length;
+    if (found === undefined || (blocks.length > 0 && bytes > RANGE_BYTES_MAX)) break;
+    blocks.push(found);
+  }
+  if (blocks.length === 0) throw new ConsensusError('malformed', 'no such block');
+  return encodeWire({ kind: 'range', blocks });
+}
+
+export interface PastBlocksInit {
+  readonly backend: Backend;
+  readonly genesis: Genesis;
+  readonly application: Pick<LedgerApplication, 'changes'>;
+  readonly store: Pick<LedgerStore, 'blockAt' | 'putBlocks' | 'get' | 'writeSoon'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Members in reach. */
+  readonly peers: () => readonly Uint8Array[];
+  /** Bytes of `answerPast`; rejects when the peer has none to give. */
+  readonly ask: (peer: Uint8Array, request: Uint8Array) => Promise<Uint8Array>;
+  /** There are more blocks than before. */
+  readonly onBlocks: () => void;
+}
+
+/**
+ * Brings the blocks that this node's chain has leapt over, from the first on: who goes through the chain waits for
+ * them. A quorum of the validators of its height has certified each.
+ */
+export class PastBlocks {
+  readonly #init: PastBlocksInit;
+  #cancel: (() => void) | undefined;
+  #work: Promise<void> = Promise.resolve();
+  #isStopped = false;
+  #isWhole = true;
+  #turn = 0;
+
+  constructor(init: PastBlocksInit) {
+    this.#init = init;
+  }
+
+  /** Of the blocks before the one that the chain has leapt to, how many are here; undefined when all are. */
+  get progress(): (Progress & { readonly part: 'blocks' }) | undefined {
+    const past = readPast(this.#init.store);
+    return past && { part: 'blocks', ...past };
+  }
+
+  /** Are all blocks here, as far as `start` found out? Who can wait goes through them then. */
+  get isWhole(): boolean {
+    return this.#isWhole;
+  }
+
+  /** Also after `stop`. */
+  start(): void {
+    this.#isStopped = false;
+    this.#isWhole = this.progress === undefined;
+    this.#schedule(0);
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#isStopped || this.#isWhole) return;
+    this.#cancel = this.#init.clock.setTimeout(() => void (this.#work = this.#run()), delayMs);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#cancel?.();
+    await this.#work;
+  }
+
+  /** Certified blocks from a height on, as a peer gives them. */
+  async blocksFrom(peer: Uint8Array, from: number): Promise<StoredBlock[]> {
+    const said = decodeWire(await this.#init.ask(peer, encode(from)));
+    if (said.kind !== 'range') throw new ConsensusError('malformed', 'past');
+    return said.blocks.map((block, i) => ({ height: from + i, ...block }));
+  }
+
+  async #run(): Promise<void> {
+    const { backend, genesis, application, peers, logger } = this.#init;
+    const history = new ValidatorHistory(backend, genesis);
+    for (const change of application.changes()) history.follow(change);
+    let failures = 0;
+    while (!this.#isStopped && this.progress !== undefined) {
+      const near = peers();
+      const peer = near[this.#turn % near.length];
+      if (peer === undefined || failures >= near.length) return this.#schedule(RETRY_MS);
+      try {
+        await this.#next(peer, history);
+        failures = 0;
+      } catch (error) {
+        if (this.#isStopped) return;
+        failures += 1;
+        this.#turn += 1;
+        logger.debug({ peer: toHex(peer), code: errorCode(error) }, 'past-not-taken');
+      }
+    }
+  }
+
+  async #next(peer: Uint8Array, history: ValidatorHistory): Promise<void> {
+    const { store, clock, logger, onBlocks } = this.#init;
+    const { done, all } = this.progress ?? { done: 0, all: 0 };
+    const step = inSlices(clock);
+    const blocks: (StoredBlock & { transactions: Uint8Array[] })[] = [];
+    const here = this.#here(done + 1, all);
+    for (const block of here.length > 0 ? here : await this.blocksFrom(peer, done + 1)) {
+      if (block.height > all) break;
+      await step();
+      const { transactions } = checkPast(block, history, blocks.at(-1) ?? this.#at(done));
+      blocks.push({ ...block, transactions: transactions.map((wire) => hashTransaction(wire)) });
+    }
+    if (this.#isStopped) return;
+    const through = done + blocks.length;
+    store.putBlocks(blocks);
+    this.#isWhole = through >= all;
+    store.writeSoon([this.#isWhole ? [ROOM, KEY, null] : pastRow({ done: through, all })]);
+    if (this.#isWhole) logger.info({ blocks: through }, 'past-taken');
+    onBlocks();
+  }
+
+  /** Those that were leapt to, or came between two leaps, are not asked for. */
+  #here(from: number, to: number): StoredBlock[] {
+    const blocks: StoredBlock[] = [];
+    let bytes = 0;
+    for (let at = from; at <= to && blocks.length < RANGE_BLOCKS_MAX && bytes < RANGE_BYTES_MAX; at += 1) {
+      const block = this.#at(at);
+      if (block === undefined) break;
+      blocks.push(block);
+      bytes += block.block.length;
+    }
+    return blocks;
+  }
+
+  #at(height: number): StoredBlock | undefined {
+    const found = this.#init.store.blockAt(height);
+    return found && { height, ...found };
+  }
+}
+
+/** @throws ConsensusError, LedgerError unless a quorum certified exactly this block, on the one before */
+function checkPast(
+  { height, block, certificate }: StoredBlock,
+  history: ValidatorHistory,
+  before: StoredBlock | undefined,
+): Block {
+  const decoded = decodeBlock(block);
+  const { header } = decoded;
+  history.verifyHead(encodeHeader(header), certificate);
+  const parent = before === undefined ? history.chainId : hashHeader(decodeBlock(before.block).header);
+  if (header.height !== height || !equalBytes(header.parentHash, parent) || !bodyMatchesHeader(decoded))
+    throw new ConsensusError('malformed', 'past block');
+  return decoded;
+}

@@ -1,0 +1,175 @@
+import { equalBytes, toHex } from '#crypto';
+import { bodyMatchesHeader, ConsensusError, decodeBlock, encodeHeader } from '#consensus';
+import type { Header } from '#consensus';
+import type { LedgerStore, StoredBlock } from '#storage';
+import type { Clock } from '../runtime/clock.ts';
+import type { Joining } from './snapshot-sync.ts';
+import type { LedgerApplication } from '../ledger/ledger-application.ts';
+import { errorCode } from '../runtime/logger.ts';
+import type { Logger } from '../runtime/logger.ts';
+import type { Offer } from './snapshot-offer.ts';
+import { PIECE_WEIGHT_MAX } from './snapshot-server.ts';
+
+const WATCH_MS = 500;
+/** After a look that led to nothing; twice as long each time. */
+const AGAIN_MS = 10_000;
+const AGAIN_MS_MAX = 3_600_000;
+/** Places among the missed blocks at which their size is looked at. */
+const SAMPLES = 3;
+/** Of the disk, for a piece: its rows and its pages. */
+const PIECE_DISK_BYTES = 3 * PIECE_WEIGHT_MAX;
+
+/** What the two ways take on the reference machine (`tests/bench/ledger/snapshot-sync.ts`); it is their ratio that counts. */
+const COSTS = {
+  blockMs: 4,
+  /** For the keys that a block of so many bytes changes. */
+  blockByteMs: 0.001,
+  /** No block is expected to take longer. */
+  blockMsMax: 500,
+  pieceMs: 40,
+  /** The agreement begins anew, and listens before it signs. */
+  leapMs: 5_000,
+  /** So few are taken one by one whatever they hold: a busy network leaves a node that far behind now and then. */
+  blocksMin: 64,
+};
+
+export interface ReturningInit {
+  readonly application: Pick<LedgerApplication, 'height' | 'head' | 'state' | 'knowsRules'>;
+  readonly store: Pick<LedgerStore, 'coming'>;
+  readonly joining: Pick<Joining, 'look' | 'take'>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly costs?: Partial<typeof COSTS>;
+  /** The height that the network has surely reached; 0 while that is not known. */
+  readonly newest: () => number;
+  /** Blocks from a height on, as a peer gives them. */
+  readonly blocksFrom: (peer: Uint8Array, height: number) => Promise<readonly StoredBlock[]>;
+  /** Rejects when the disk has no room for so many bytes more. */
+  readonly requireDisk: (bytes: number) => Promise<void>;
+  /** Does the work while nothing is signed, committed or given to others. */
+  readonly resting: (work: () => Promise<void>) => Promise<void>;
+}
+
+interface Listeners {
+  readonly onLeap: () => void;
+  /** The node can not go on. */
+  readonly onFailure: (cause: unknown) => void;
+}
+
+/**
+ * Notices that this node is far behind, after a start or when a line is back, and has it take the state of the others where
+ * that is quicker than the blocks that it missed. Until then, and whenever that fails, it takes them one by one.
+ */
+export class Returning {
+  readonly #init: ReturningInit;
+  readonly #costs: typeof COSTS;
+  #cancel: (() => void) | undefined;
+  #work: Promise<void> = Promise.resolve();
+  #isStopped = false;
+  #againMs = AGAIN_MS;
+  /** An attempt, also one before this start, may have left a part of a state on the disk. */
+  #hasRest = true;
+
+  constructor(init: ReturningInit) {
+    this.#init = init;
+    this.#costs = { ...COSTS, ...init.costs };
+  }
+
+  start(listeners: Listeners, delayMs = WATCH_MS): void {
+    if (this.#isStopped) return;
+    this.#cancel = this.#init.clock.setTimeout(() => {
+      this.#work = this.#watch(listeners).then((ms) => this.start(listeners, ms), listeners.onFailure);
+    }, delayMs);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#cancel?.();
+    await this.#work;
+  }
+
+  /** Gives the time until the next look. */
+  async #watch({ onLeap }: Listeners): Promise<number> {
+    const { application, newest } = this.#init;
+    const { blocksMin, blockMsMax } = this.#costs;
+    const behind = newest() - application.height;
+    // A state hardly shrinks: so nobody has to outline his where even this node's own would take too long.
+    const ownPieces = (): number => (application.state.tree?.weight ?? 0) / PIECE_WEIGHT_MAX;
+    if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownPieces()) || !application.knowsRules()) {
+      if (newest() > 0) this.#tidy();
+      this.#againMs = AGAIN_MS;
+      return WATCH_MS;
+    }
+    if (await this.leap()) {
+      onLeap();
+      return WATCH_MS;
+    }
+    this.#tidy();
+    const waitMs = this.#againMs;
+    this.#againMs = Math.min(2 * waitMs, AGAIN_MS_MAX);
+    return waitMs;
+  }
+
+  /** Takes the first offer that is worth it and true. @throws as `Joining.take` */
+  async leap(): Promise<boolean> {
+    const { joining, resting } = this.#init;
+    const outcome = { isTaken: false };
+    for (const offer of await joining.look()) {
+      if (this.#isStopped || !(await this.#isWorth(offer))) continue;
+      this.#hasRest = true;
+      await resting(async () => void (outcome.isTaken = await joining.take(offer)));
+      if (outcome.isTaken) break;
+    }
+    return outcome.isTaken;
+  }
+
+  async #isWorth(offer: Offer): Promise<boolean> {
+    const { application, logger, requireDisk } = this.#init;
+    const { blocksMin, blockMs, blockByteMs } = this.#costs;
+    const { height, hash } = application.head();
+    const behind = offer.head.height - height;
+    if (behind < blocksMin) return false;
+    try {
+      let bytes = 0;
+      for (let i = 0; i < SAMPLES; i += 1) {
+        const sample = await this.#sample(offer, height + 1 + Math.floor((i * behind) / SAMPLES));
+        // On another branch this node would write over what shows the fork: block by block it raises the alarm.
+        if (i === 0 && !equalBytes(sample.first.parentHash, hash))
+          throw new ConsensusError('malformed', 'another parent');
+        bytes += sample.bytes / SAMPLES;
+      }
+      if (behind * (blockMs + bytes * blockByteMs) < this.#stateMs(offer.pieces.length)) return false;
+      await requireDisk(offer.pieces.length * PIECE_DISK_BYTES);
+      return true;
+    } catch (error) {
+      logger.warn({ peer: toHex(offer.by), code: errorCode(error) }, 'state-not-taken');
+      return false;
+    }
+  }
+
+  /** The certified header of a height, and the mean size of the blocks from there on. */
+  async #sample({ by, history }: Offer, height: number): Promise<{ first: Header; bytes: number }> {
+    const blocks = await this.#init.blocksFrom(by, height);
+    const [{ block, certificate } = { block: new Uint8Array(0), certificate: new Uint8Array(0) }] = blocks;
+    const decoded = decodeBlock(block);
+    const first = history.verifyHead(encodeHeader(decoded.header), certificate);
+    if (first.height !== height || !bodyMatchesHeader(decoded))
+      throw new ConsensusError('malformed', 'missed block');
+    return { first, bytes: blocks.reduce((sum, one) => sum + one.block.length, 0) / blocks.length };
+  }
+
+  #stateMs(pieces: number): number {
+    return this.#costs.leapMs + pieces * this.#costs.pieceMs;
+  }
+
+  #tidy(): void {
+    // After a stop the next start may have use for it.
+    if (!this.#hasRest || this.#isStopped) return;
+    this.#hasRest = false;
+    try {
+      this.#init.store.coming.drop();
+    } catch (error) {
+      this.#init.logger.debug({ code: errorCode(error) }, 'state-not-dropped');
+    }
+  }
+}

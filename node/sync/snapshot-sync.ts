@@ -1,0 +1,239 @@
+import { compareBytes, decode, encode, equalBytes, toHex } from '#crypto';
+import type { Backend } from '#crypto';
+import { bodyMatchesHeader, ConsensusError, decodeBlock, decodeHeader, encodeHeader } from '#consensus';
+import { restoreState, rulesAt } from '#consensus/ledger';
+import type { Genesis, LedgerState, Piece, StateChange } from '#consensus/ledger';
+import type { LedgerStore, StoredBlock } from '#storage';
+import { rowsFrom } from './state-diff-sync.ts';
+import { breathe } from '../runtime/clock.ts';
+import type { Clock } from '../runtime/clock.ts';
+import type { LedgerApplication } from '../ledger/ledger-application.ts';
+import { errorCode } from '../runtime/logger.ts';
+import type { Logger } from '../runtime/logger.ts';
+import { verifyOffer } from './snapshot-offer.ts';
+import type { Offer } from './snapshot-offer.ts';
+import { leapRow } from './backfill.ts';
+import { setChanges } from '../ledger/validator-set-changes.ts';
+import { StateKeeper } from '../ledger/state-store.ts';
+import { STATE_ANSWER_BYTES_MAX } from './snapshot-server.ts';
+
+/** Members that do not answer in this time are not waited for: then the ledger comes block by block. */
+const LOOK_MS = 5_000;
+const LOOK_STEP_MS = 50;
+/** Of asking all members. */
+const ROUNDS_MAX = 5;
+/** So the next pieces are on their way while one is checked. */
+const PIECES_AT_ONCE = 4;
+/** A member that gives its pieces more slowly than this, after the first minute, holds nobody up: a line of 1 Mbit/s is quicker. */
+const PIECE_MS_MAX = 2_000;
+const PATIENCE_MS = 60_000;
+
+export interface JoiningInit {
+  readonly backend: Backend;
+  readonly genesis: Genesis;
+  readonly application: Pick<LedgerApplication, 'height' | 'changes' | 'rules' | 'leapt'>;
+  readonly store: LedgerStore;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** How many members have to say that there is nothing to take: one of them is honest. */
+  readonly needed: () => number;
+  /** Members in reach. */
+  readonly peers: () => readonly Uint8Array[];
+  /** Bytes of `StateOffers.answer`; rejects when the peer has none to give. */
+  readonly ask: (peer: Uint8Array, request: Uint8Array) => Promise<Uint8Array>;
+  /** Certified blocks from a height on. */
+  readonly blocksFrom: (peer: Uint8Array, height: number) => Promise<readonly StoredBlock[]>;
+}
+
+/**
+ * How a node without a ledger begins, and one that was away for long goes on (`Returning`): with the state after a newest block
+ * that a quorum has certified, taken in pieces that the root in its header proves. It can vote at once; the blocks before come
+ * afterwards (`PastBlocks`). Until that state is whole, the ledger that is here is not touched.
+ */
+export class Joining {
+  readonly #init: JoiningInit;
+  readonly #stopping = new AbortController();
+  #progress: { part: 'state'; done: number; all: number } | undefined;
+
+  constructor(init: JoiningInit) {
+    this.#init = init;
+  }
+
+  /** While a state comes. Each piece counts twice: when it is here, and when it is in pages. */
+  get progress(): { readonly part: 'state'; readonly done: number; readonly all: number } | undefined {
+    return this.#progress;
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  /** Returns when the chain has begun, or when there is nobody to begin it with: then it begins with its first block. */
+  async run(): Promise<void> {
+    for (let i = 0; i < ROUNDS_MAX && this.#init.application.height === 0; i += 1) {
+      // Offers are not kept for long: after a failure that came late there are others, and what is here already stays.
+      const offers = await this.look();
+      if (offers.length === 0) return;
+      for (const offer of offers) if (await this.take(offer)) return;
+    }
+  }
+
+  /**
+   * Leaps to the offered state, while nothing else commits. False when it did not come, and the ledger is as it was.
+   * @throws StorageError, StartRefused when the leap itself failed: the node is to start anew
+   */
+  async take(offer: Offer): Promise<boolean> {
+    const { application, store, logger } = this.#init;
+    const { head } = offer;
+    if (head.height <= application.height || this.#stopping.signal.aborted) return false;
+    const facts = { peer: toHex(offer.by), height: head.height };
+    logger.debug({ ...facts, pieces: offer.pieces.length }, 'state-coming');
+    let ends: StoredBlock[];
+    try {
+      ends = await this.#gather(offer);
+    } catch (error) {
+      logger.warn({ ...facts, code: errorCode(error) }, 'state-not-taken');
+      return false;
+    } finally {
+      this.#progress = undefined;
+    }
+    store.leap(head, ends, [leapRow(store, application.height, head.height)]);
+    application.leapt();
+    logger.info(facts, 'state-taken');
+    return true;
+  }
+
+  /** Asks whoever comes into reach until enough have answered. The newest offer is the first. */
+  async look(): Promise<Offer[]> {
+    const { clock, needed, peers } = this.#init;
+    const endMs = clock.now() + LOOK_MS;
+    const asked = new Set<string>();
+    const offers: Offer[] = [];
+    let answers = 0;
+    while (answers < needed() && clock.now() < endMs && !this.#stopping.signal.aborted) {
+      for (const peer of peers()) {
+        if (asked.has(toHex(peer))) continue;
+        asked.add(toHex(peer));
+        void this.#offerOf(peer).then((offer) => {
+          answers += 1;
+          if (offer !== undefined) offers.push(offer);
+        });
+      }
+      await new Promise<void>((resolve) => void clock.setTimeout(resolve, LOOK_STEP_MS));
+    }
+    return offers.toSorted((a, b) => b.head.height - a.head.height);
+  }
+
+  async #offerOf(by: Uint8Array): Promise<Offer | undefined> {
+    const { application, ask, backend, genesis, logger } = this.#init;
+    try {
+      const answer = await ask(by, encode([]));
+      return verifyOffer({ backend, genesis, changes: application.changes() }, by, answer);
+    } catch (error) {
+      logger.debug({ peer: toHex(by), code: errorCode(error) }, 'state-not-offered');
+      return undefined;
+    }
+  }
+
+  /** Brings and checks all that a start from the offered block needs. Gives the last blocks of former validators. */
+  async #gather(offer: Offer): Promise<StoredBlock[]> {
+    const { application, store } = this.#init;
+    const { head, pieces } = offer;
+    const progress = { part: 'state' as const, done: 0, all: 2 * pieces.length };
+    this.#progress = progress;
+    const ends = await this.#endsOf(offer);
+    const rows = await this.#bringAll(offer, () => (progress.done += 1));
+    const state = await this.#inPages(head.height, (stored) => {
+      progress.done = pieces.length + Math.floor((pieces.length * stored) / rows);
+    });
+    if (!equalBytes(state.root, offer.root)) throw new ConsensusError('malformed', 'state');
+    const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
+    const blockAt = (height: number): ReturnType<LedgerStore['blockAt']> => {
+      const found = [...ends, head].find((block) => block.height === height) ?? store.blockAt(height);
+      if (found === undefined) throw new ConsensusError('malformed', 'a change is left out');
+      return found;
+    };
+    setChanges({ blockAt }, get, head.height);
+    // What blocks of unknown rules mean for the records on this disk, this program can not say.
+    if (application.height > 0 && rulesAt(get, head.height) > application.rules.known)
+      throw new ConsensusError('version-unknown', 'rules');
+    return ends;
+  }
+
+  /** Their blocks prove the next validators to whoever asks this node. */
+  async #endsOf({ by, head, history }: Offer): Promise<StoredBlock[]> {
+    const { store, blocksFrom } = this.#init;
+    const ends: StoredBlock[] = [];
+    for (const { header, certificate } of history.changes) {
+      const { height } = decodeHeader(header);
+      if (height >= head.height || store.blockAt(height) !== undefined) continue;
+      const [{ block } = { block: new Uint8Array(0) }] = await blocksFrom(by, height);
+      const decoded = decodeBlock(block);
+      if (!equalBytes(encodeHeader(decoded.header), header) || !bodyMatchesHeader(decoded))
+        throw new ConsensusError('malformed', 'block of a change');
+      ends.push({ height, block, certificate });
+    }
+    return ends;
+  }
+
+  /** Gives the number of rows. Nothing is on its way any more when this ends: a late piece would spoil the next attempt. */
+  async #bringAll({ by, head, pieces }: Offer, onPiece: () => number): Promise<number> {
+    const { clock } = this.#init;
+    const beganMs = clock.now();
+    const failed = new AbortController();
+    const signal = AbortSignal.any([failed.signal, this.#stopping.signal]);
+    const open = pieces.entries();
+    let rows = 0;
+    const worker = async (): Promise<void> => {
+      for (const [number, piece] of open) {
+        signal.throwIfAborted();
+        const brought = await this.#bring(by, [head.height, number], piece, pieces[number + 1]?.from);
+        rows += brought;
+        if (clock.now() > beganMs + PATIENCE_MS + onPiece() * PIECE_MS_MAX)
+          throw new DOMException('pieces', 'TimeoutError');
+        await breathe(clock);
+      }
+    };
+    const workers = Array.from({ length: PIECES_AT_ONCE }, worker);
+    await Promise.all(workers.map((one) => one.catch((error: unknown) => failed.abort(error))));
+    signal.throwIfAborted();
+    return rows;
+  }
+
+  async #inPages(height: number, onRows: (stored: number) => void): Promise<LedgerState> {
+    const { store, clock } = this.#init;
+    const keeper = new StateKeeper({ store, pages: store.coming.newPages() });
+    let stored = 0;
+    for (const rows of keeper.storeRows(store.coming.rows(), height)) {
+      onRows((stored += rows));
+      await breathe(clock);
+      this.#stopping.signal.throwIfAborted();
+    }
+    return keeper.stored;
+  }
+
+  /** What an attempt before has brought is not asked for again. Gives the number of its rows. */
+  async #bring(
+    by: Uint8Array,
+    request: readonly number[],
+    { root, from }: Piece,
+    to: Uint8Array | undefined,
+  ): Promise<number> {
+    const { store, ask } = this.#init;
+    const there = store.coming.between(from, to);
+    if (there.length > 0 && equalBytes(rootOf(there as StateChange[]), root)) return there.length;
+    const rows = rowsFrom(decode(await ask(by, encode(request)), STATE_ANSWER_BYTES_MAX));
+    const [first, last] = [rows[0]?.[0], rows.at(-1)?.[0]];
+    const isWithin =
+      first !== undefined &&
+      last !== undefined &&
+      compareBytes(first, from) >= 0 &&
+      (to === undefined || compareBytes(last, to) < 0);
+    if (!isWithin || !equalBytes(rootOf(rows), root)) throw new ConsensusError('malformed', 'state piece');
+    store.coming.replace(from, to, rows);
+    return rows.length;
+  }
+}
+
+const rootOf = (rows: readonly StateChange[]): Uint8Array =>
+  restoreState(rows as readonly [Uint8Array, Uint8Array][]).root;

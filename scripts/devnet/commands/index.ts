@@ -1,0 +1,20 @@
+import { addNodeCommand } from './add-node.ts';
+import { accountsCommand, envCommand, logsCommand, statusCommand } from './inspect.ts';
+import { demoCommand } from '../demo/command.ts';
+import { downCommand, faultCommand, resetCommand } from './fault.ts';
+import type { Command } from '../node-cli.ts';
+import { upCommand } from './up.ts';
+
+/** The commands of `phr devnet`, in the order of its help. */
+export const DEVNET_COMMANDS: readonly Command[] = [
+  upCommand,
+  statusCommand,
+  envCommand,
+  accountsCommand,
+  logsCommand,
+  demoCommand,
+  addNodeCommand,
+  faultCommand,
+  resetCommand,
+  downCommand,
+];

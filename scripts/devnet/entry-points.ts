@@ -1,0 +1,17 @@
+import { extname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** What the devnet starts and reads. Found from this folder, in the sources as in the package that is made of them. */
+const place = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+const ENDING = extname(import.meta.url);
+
+export const ROOT = place('../..');
+/** What a node process runs. The tests name the bundled program, which starts faster. */
+export const NODE_ENTRY =
+  process.env['PHR_DEVNET_ENTRY'] ?? place(ENDING === '.ts' ? '../../cli/main.ts' : '../../node/main.js');
+export const ACTOR_ENTRY = place(`actor/main${ENDING}`);
+export const AUDIT_ENTRY = place(`demo/verify-audit${ENDING}`);
+/** Synthetic patients as FHIR Bundles. */
+export const FIXTURES = place('../../tests/fixtures/fhir/');
+/** How a person calls the devnet. */
+export const DEVNET_COMMAND = ENDING === '.ts' ? 'npm run devnet --' : 'phr devnet';

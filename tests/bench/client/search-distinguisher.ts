@@ -1,0 +1,47 @@
+import { loadavg } from 'node:os';
+import { ClinicDays, DIABETES, HIV } from '../../unit/sdk/privacy/clinic-day.ts';
+import type { DayOptions } from '../../unit/sdk/privacy/clinic-day.ts';
+import { chanceIn, guessedRight, isTime, trialsOf } from '../../unit/sdk/privacy/distinguisher.ts';
+import type { Trial } from '../../unit/sdk/privacy/distinguisher.ts';
+
+/**
+ * What a node can tell of a search that sees every request of a clinic's day, with sizes and times:
+ *
+ *   node tests/bench/client/search-distinguisher.ts [trials, default 1000]
+ *
+ * Half of the days somebody searches for HIV, half for diabetes. The controls have what the documents say is seen.
+ */
+const TRIALS = Number(process.argv[2] ?? 1000);
+const CONTROLS = Math.min(TRIALS, 100);
+
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
+const load = (): string => (loadavg()[0] ?? 0).toFixed(1);
+
+async function daysOf(count: number, options: DayOptions, forHiv: DayOptions = {}): Promise<Trial[]> {
+  const days = await ClinicDays.open();
+  return await trialsOf(count, (secret) =>
+    secret ? days.searching(HIV, { ...options, ...forHiv }) : days.searching(DIABETES, options),
+  );
+}
+
+function tell(what: string, trials: readonly Trial[]): void {
+  const percent = (part: number): string => `${(100 * part).toFixed(1)} %`;
+  const [right, chance] = [guessedRight(trials), chanceIn(trials.length)];
+  print(
+    `${what}: ${percent(right)} of ${trials.length} guessed right; chance stays below ${percent(chance)}`,
+  );
+}
+
+const withoutTimes = ({ secret, traits }: Trial): Trial => ({
+  secret,
+  traits: traits.filter((trait) => !isTime(trait)),
+});
+
+print(`Node ${process.version}, load ${load()}`);
+const days = await daysOf(TRIALS, { isTimed: true });
+tell('compared on the device', days.map(withoutTimes));
+tell('compared on the device, with the times of all requests', days);
+tell('the same, with HIV 40 ms slower', await daysOf(CONTROLS, { isTimed: true }, { slowerMs: 40 }));
+tell('and what was found is opened', await daysOf(CONTROLS, { opens: true }));
+tell('asked for by questions', await daysOf(CONTROLS, { matching: 'questions' }));
+print(`load at the end ${load()}`);

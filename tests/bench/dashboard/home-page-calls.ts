@@ -1,0 +1,28 @@
+import { administratorCalls } from '../../../dashboard/app/worker/administrator/calls.ts';
+import { auditorCalls } from '../../../dashboard/app/worker/auditor/calls.ts';
+import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
+import { doctorCalls } from '../../../dashboard/app/worker/doctor/calls.ts';
+import { patientCalls } from '../../../dashboard/app/worker/patient/calls.ts';
+
+const everything = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
+
+/** What the first pages ask of their worker: title, who is signed in, and the call. */
+export const FIRST_PAGES: [string, string, (context: WorkerContext) => Promise<unknown>][] = [
+  ['doctor: home', 'alice', (context) => doctorCalls['doctor.home'](context)],
+  ['patient: share', 'maria', (context) => patientCalls['patient.recipients'](context)],
+  [
+    'administrator: home',
+    'administrator 0 0',
+    (context) => administratorCalls['administrator.home'](context),
+  ],
+  [
+    'administrator: people',
+    'administrator 0 0',
+    (context) => administratorCalls['administrator.people'](context, { role: '', limit: 50 }),
+  ],
+  [
+    'auditor: events',
+    'ada',
+    (context) => auditorCalls['auditor.events'](context, { filter: everything, shown: 50 }),
+  ],
+];

@@ -1,0 +1,37 @@
+import { CHAIN_BLOCKS_MAX } from '#client/sdk';
+import { admit, openClinic } from '../../unit/sdk/support/clinic.ts';
+import { FIRST_PAGES } from './home-page-calls.ts';
+import { browser, contextOf } from './worker-context.ts';
+
+/**
+ * What first pages cost on a ledger of some length, as a browser computes, in one process without a network:
+ *
+ *   node tests/bench/dashboard/home-page-ledger.ts [blocks, default 20000]
+ *
+ * First with the lists that nodes keep, then without, out of the blocks: that takes minutes. Times are of the processor, node and client
+ * together.
+ */
+const BLOCKS = Number(process.argv[2] ?? 20_000);
+
+const { network } = await openClinic();
+await admit(network, 'ada', 'auditor');
+while (network.height < BLOCKS) network.commit([]);
+while (network.directory.lists.newest() === undefined);
+
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
+print(`${network.height} blocks`);
+for (const isWithoutDirectory of [false, true]) {
+  for (const [title, name, open] of FIRST_PAGES) {
+    network.tampering = { isWithoutDirectory, chainBlocksMax: CHAIN_BLOCKS_MAX };
+    const { client, spent } = browser(network, name, { clock: { now: () => network.timeMs } });
+    await client.signIn();
+    const start = process.cpuUsage();
+    await open(contextOf(client));
+    const { user, system } = process.cpuUsage(start);
+    const way = isWithoutDirectory ? 'without lists' : 'with lists';
+    const megabytes = (spent.bytes / 1e6).toFixed(2);
+    print(
+      `${title}, ${way}: ${spent.requests} requests, ${megabytes} MB, ${((user + system) / 1e6).toFixed(2)} s`,
+    );
+  }
+}

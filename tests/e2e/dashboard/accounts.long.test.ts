@@ -1,0 +1,343 @@
+import { readFileSync } from 'node:fs';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { derivePersonKeys, fromBase64Url, fromHex, nobleBackend, rootFromRecoveryCode } from '#crypto';
+import { eventually } from '../../unit/dashboard/harness.ts';
+import { DashboardWorld, go, objections, openDoor, signIn } from './support/dashboard-fixture.ts';
+import { replaceKeys } from './support/journey-steps.ts';
+import { say } from './support/ui-text.ts';
+
+const NAME = 'maria';
+const FIRST = 'seven storks over the mill';
+const BETWEEN = 'eight otters beside the lock';
+const SECOND = 'nine geese under the bridge';
+
+let world: DashboardWorld;
+/** What Maria wrote down at her registration. */
+let code: string;
+let person: string;
+
+beforeAll(async () => {
+  world = await DashboardWorld.shared('accounts');
+});
+afterAll(async () => world.close());
+
+const heading = (page: Page, name: string | RegExp) => page.getByRole('heading', { level: 1, name });
+
+/** What this tab and its browser keep of an application. */
+const keptOf = (page: Page) =>
+  page.evaluate(() => [...Object.values(sessionStorage), document.cookie].join());
+
+async function register(page: Page): Promise<void> {
+  await page.goto('/register/patient');
+  const next = () => page.getByRole('button', { name: say('design.continue') }).click();
+  await page.getByLabel(say('public.register.family')).fill('Keller');
+  await page.getByLabel(say('public.register.given')).fill('Maria');
+  await next();
+  await page.getByLabel(say('public.register.birth-date'), { exact: true }).fill('1971-03-09');
+  await page.getByLabel(say('public.register.sex.female')).check();
+  // Loaded anew in the middle, nothing is lost, and the browser's Back leads to the question before.
+  await eventually(() => keptOf(page)).toMatch(/^.{200,}phr-application-key=/);
+  expect(await keptOf(page)).not.toMatch(/Keller|Maria|1971/);
+  await page.reload();
+  await page.getByLabel(say('public.register.sex.female')).waitFor();
+  expect(await page.getByLabel(say('public.register.birth-date'), { exact: true }).inputValue()).toBe(
+    '1971-03-09',
+  );
+  await page.goBack();
+  await eventually(() => page.getByLabel(say('public.register.family')).inputValue()).toBe('Keller');
+  // Another tab is somebody else's.
+  const other = await page.context().newPage();
+  await other.goto('/register/patient');
+  await eventually(() => other.getByLabel(say('public.register.family')).inputValue()).toBe('');
+  await other.close();
+  await next();
+  await next();
+  await next();
+  await page.getByLabel(say('account.name.label')).fill(NAME);
+  await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(FIRST);
+  await page.getByLabel(say('public.passphrase.again')).fill(FIRST);
+  await next();
+  await page.getByRole('button', { name: say('public.register.action') }).click();
+  await heading(page, 'You have applied').waitFor();
+  await eventually(() => keptOf(page)).toBe('');
+}
+
+describe('an account', () => {
+  it('is made in the browser, waits, and opens when the institution has approved it', async () => {
+    const { page, context } = await world.window();
+    await register(page);
+    code = (await page.locator('#recovery-code span').allTextContents()).join('-');
+    expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(code)).id).toHaveLength(32);
+    await page.getByLabel(say('public.sheet.kept')).check();
+    await page.getByRole('button', { name: say('design.continue') }).click();
+    await heading(page, 'My application').waitFor();
+    // Nobody applies twice by going back.
+    await page.goBack();
+    await heading(page, 'My application').waitFor();
+    await page.getByText(say('account.state.pending')).waitFor();
+    person = (await page.locator('.copy-code code').innerText()).trim();
+    await world.approve(person);
+    // The page hears of the block by itself.
+    await page.getByRole('button', { name: say('account.application.go') }).click();
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await page.getByText('Maria Keller').first().waitFor();
+    await context.close();
+  });
+
+  it('opens with the passphrase alone', async () => {
+    const { page, context } = await world.window();
+    await signIn(page, NAME, FIRST);
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await context.close();
+  });
+
+  it('does not open with another passphrase, and says what is safe', async () => {
+    const { page, context } = await world.window();
+    await signIn(page, NAME, `${FIRST}.`);
+    await page.getByText(say('error.open-failed.message')).waitFor();
+    expect(new URL(page.url()).pathname).toBe('/');
+    expect(await page.getByLabel(say('public.sign-in.passphrase')).inputValue()).toBe('');
+    await context.close();
+  });
+
+  it('opens with a passkey alone', async () => {
+    const { page, context } = await world.window();
+    const devtools = await context.newCDPSession(page);
+    await devtools.send('WebAuthn.enable');
+    await devtools.send('WebAuthn.addVirtualAuthenticator', {
+      options: {
+        protocol: 'ctap2',
+        ctap2Version: 'ctap2_1',
+        transport: 'internal',
+        hasResidentKey: true,
+        hasUserVerification: true,
+        hasPrf: true,
+        isUserVerified: true,
+        automaticPresenceSimulation: true,
+      },
+    });
+    await signIn(page, NAME, FIRST);
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await go(page, '/account/passkeys');
+    await page.getByRole('button', { name: say('account.passkeys.add') }).click();
+    // The window is hers, but whoever sits before it must show that he is she.
+    await page.getByLabel(say('account.confirm.passphrase')).fill(SECOND);
+    await page.getByRole('button', { name: say('account.mail.confirm'), exact: true }).click();
+    await page.locator('.failure').waitFor();
+    expect(await page.getByLabel(say('account.passkeys.label'), { exact: true }).count()).toBe(0);
+    await page.getByLabel(say('account.confirm.passphrase')).fill(FIRST);
+    await page.getByRole('button', { name: say('account.mail.confirm'), exact: true }).click();
+    await page.getByLabel(say('account.passkeys.label'), { exact: true }).fill('My phone');
+    await page.getByRole('button', { name: say('account.passkeys.add') }).click();
+    await page.getByText(say('account.passkeys.added')).waitFor();
+    await page.getByRole('rowheader', { name: 'My phone' }).waitFor();
+    await openDoor(page);
+    await page.getByRole('button', { name: say('public.sign-in.passkey') }).click();
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await page.getByText('Maria Keller').first().waitFor();
+
+    await go(page, '/account/passkeys');
+    await page.getByRole('button', { name: 'Remove: My phone' }).click();
+    await page.getByRole('button', { name: say('account.confirm.passkey') }).click();
+    await page.getByText(say('account.passkeys.none')).waitFor();
+    await openDoor(page);
+    await page.getByRole('button', { name: say('public.sign-in.passkey') }).click();
+    await page.getByText(say('error.open-failed.message')).waitFor();
+    await context.close();
+  });
+
+  it('gets new keys when a patient enters a recovery code, and the old code and passphrase stop working', async () => {
+    const { page, context } = await world.window();
+    await page.goto('/recover/code');
+    await page
+      .getByLabel(say('account.recovery.title'), { exact: true })
+      .fill(code.toLowerCase().replaceAll('-', ' '));
+    await page.getByRole('button', { name: say('public.recover.action') }).click();
+    await heading(page, say('keys.code.title')).waitFor();
+    // The code alone gives a patient no session, so the replacement cannot be skipped.
+    expect(await page.evaluate(async () => (await fetch('/api/v1/wraps')).status)).toBe(401);
+    const used = code;
+    code = await replaceKeys(page, NAME, BETWEEN);
+    await page.getByText(say('keys.access.mail')).waitFor();
+    expect(await objections(page)).toEqual([]);
+    await page.getByRole('button', { name: say('design.continue') }).click();
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await context.close();
+
+    const later = await world.window();
+    await signIn(later.page, NAME, FIRST);
+    await later.page.getByText(say('error.open-failed.message')).waitFor();
+    await later.page.goto('/recover/code');
+    await later.page.getByLabel(say('account.recovery.title'), { exact: true }).fill(used);
+    await later.page.getByRole('button', { name: say('public.recover.action') }).click();
+    await later.page.getByText(say('public.recover.unknown')).waitFor();
+    await signIn(later.page, NAME, BETWEEN);
+    await later.page.waitForURL((url) => url.pathname === '/patient');
+    await go(later.page, '/account/recovery');
+    await later.page.getByLabel(say('account.recovery.code')).fill(code);
+    await later.page.getByRole('button', { name: say('account.recovery.practise.action') }).click();
+    await later.page.getByText(say('account.recovery.good')).waitFor();
+    await later.context.close();
+  });
+
+  it('replaces its keys from the account page, and the new passphrase finishes that after a closed tab', async () => {
+    const { page, context } = await world.window();
+    await signIn(page, NAME, BETWEEN);
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await go(page, '/account/keys');
+    await page.getByLabel(say('account.confirm.passphrase')).fill(BETWEEN);
+    await page.getByText(say('keys.access.mail')).waitFor();
+    await page.getByRole('button', { name: say('account.confirm.action'), exact: true }).click();
+    await heading(page, say('keys.code.title')).waitFor();
+    code = (await page.locator('#recovery-code span').allTextContents()).join('-');
+    await page.getByLabel(say('public.sheet.kept')).check();
+    await page.getByRole('button', { name: say('design.continue') }).click();
+    const choose = async (passphrase: string): Promise<void> => {
+      await page.getByLabel(say('public.sign-in.passphrase'), { exact: true }).fill(passphrase);
+      await page.getByLabel(say('public.passphrase.again')).fill(passphrase);
+      await page.getByRole('button', { name: say('keys.action') }).click();
+    };
+    await choose(BETWEEN);
+    await page.getByText(say('keys.passphrase.used')).first().waitFor();
+    await context.route('**/api/v1/transactions', (route) => route.abort());
+    await choose(SECOND);
+    await page.getByText(say('keys.unfinished'), { exact: true }).waitFor();
+    await context.close();
+
+    const later = await world.window();
+    await signIn(later.page, NAME, SECOND);
+    await later.page.waitForURL((url) => url.pathname === '/patient');
+    await signIn(later.page, NAME, BETWEEN);
+    await later.page.getByText(say('error.open-failed.message')).waitFor();
+    await later.context.close();
+  });
+
+  it('is given to new keys by the institution when everything is lost, and the owner of the old ones can stop it', async () => {
+    const { page, context } = await world.window();
+    await page.goto('/recover/clinic');
+    await page.getByLabel(say('public.recover.number')).fill(person);
+    await page.getByRole('button', { name: say('public.recover.clinic.action') }).click();
+    const saving = page.waitForEvent('download');
+    await page.getByRole('button', { name: say('public.recover.clinic.save') }).click();
+    const file: unknown = JSON.parse(readFileSync(await (await saving).path(), 'utf8'));
+    const request = file as { person: string; keys: Record<string, string>; signature: string };
+    const written = (await page.locator('#recovery-code span').allTextContents()).join('-');
+    const bytes = (name: string) => fromBase64Url(request.keys[name] ?? '');
+    const keys = {
+      sign: bytes('sign'),
+      seal: bytes('seal'),
+      delegate: bytes('delegate'),
+      possession: bytes('possession'),
+    };
+    // What is written down gives the keys of the file, and the file alone opens nothing.
+    expect(derivePersonKeys(nobleBackend, rootFromRecoveryCode(written)).publicKeys.sign).toEqual(keys.sign);
+    expect(JSON.stringify(file)).not.toContain(written.replaceAll('-', ''));
+    const administrator = await world.client(world.node().administrators[0]!);
+    const start = { person: fromHex(request.person), keys, signature: fromBase64Url(request.signature) };
+    const forged = { ...start, signature: start.signature.with(3, (start.signature[3] ?? 0) ^ 1) };
+    await expect(administrator.recoveries.start(forged)).rejects.toMatchObject({ code: 'refused' });
+    await administrator.recoveries.start(start);
+    const owner = { ...derivePersonKeys(nobleBackend, rootFromRecoveryCode(code)), id: fromHex(person) };
+    await (await world.client(owner)).recoveries.veto(fromHex(person));
+    expect((await administrator.recoveries.find(fromHex(person)))?.status).toBe('vetoed');
+    await context.close();
+  });
+
+  it('locks in place when nobody is there, and goes on where it was', async () => {
+    const { page, context } = await world.window();
+    await page.clock.install();
+    await signIn(page, NAME, SECOND);
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await go(page, '/account/recovery');
+    const typed = page.getByLabel(say('account.recovery.code'));
+    await typed.fill('half of it');
+    await page.clock.fastForward('11:00');
+    const lock = page.getByRole('dialog', { name: say('shell.locked.title') });
+    await lock.waitFor();
+    expect(await page.locator('.app').getAttribute('inert')).not.toBeNull();
+    // Who comes back and types at once types here, and not onto the button that leaves.
+    await eventually(() => page.evaluate(() => document.activeElement?.id)).toBe('account-name');
+    await lock.getByLabel(say('account.name.label')).fill(NAME);
+    await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);
+    await lock.getByRole('button', { name: say('shell.locked.action') }).click();
+    await lock.waitFor({ state: 'detached' });
+    expect(await typed.inputValue()).toBe('half of it');
+    await context.close();
+  });
+});
+
+describe('sessions', () => {
+  it('are ended from another device: the window there locks at once', async () => {
+    const [here, there] = [await world.window(), await world.window()];
+    for (const { page } of [here, there]) {
+      await signIn(page, NAME, SECOND);
+      await page.waitForURL((url) => url.pathname === '/patient');
+    }
+    await go(here.page, '/account/sessions');
+    await here.page.getByRole('button', { name: say('account.sessions.end-others') }).click();
+    await there.page.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();
+    expect(await there.page.getByText(say('shell.locked.ended')).isVisible()).toBe(true);
+    await here.page.getByText(say('account.sessions.only')).waitFor();
+    await here.context.close();
+    await there.context.close();
+  });
+
+  it('has the way out on its page and on the lock, and both end the session', async () => {
+    for (const from of ['page', 'lock'] as const) {
+      const { page, context } = await world.window();
+      await page.clock.install();
+      await signIn(page, NAME, SECOND);
+      await page.waitForURL((url) => url.pathname === '/patient');
+      const sessionCookie = async () => (await context.cookies()).find(({ name }) => name === 'phr-session');
+      const cookie = await sessionCookie();
+      const headers = { authorization: `Bearer ${cookie?.value}` };
+      const status = async (): Promise<number> =>
+        (await fetch(`${world.node().apiUrl}/api/v1/sessions`, { headers })).status;
+      expect(await status()).toBe(200);
+      const left = page.waitForResponse((response) => response.request().method() === 'DELETE');
+      if (from === 'lock') {
+        await page.clock.fastForward('11:00');
+        await page.getByRole('dialog', { name: say('shell.locked.title') }).waitFor();
+      }
+      await page
+        .getByRole('button', { name: say('shell.sign-out') })
+        .last()
+        .click();
+      expect((await left).status()).toBe(204);
+      await eventually(sessionCookie).toBeUndefined();
+      expect(await status()).toBe(401);
+      await context.close();
+    }
+  });
+
+  it('die with a suspension, in the block that says so', async () => {
+    const { page, context } = await world.window();
+    await signIn(page, NAME, SECOND);
+    await page.waitForURL((url) => url.pathname === '/patient');
+    const administrator = await world.client(world.node().administrators[0]!);
+    await page.getByText('Maria Keller').first().waitFor();
+    await administrator.people.suspend(fromHex(person), 'Checking a report.');
+    const lock = page.getByRole('dialog', { name: say('shell.locked.title') });
+    await lock.waitFor();
+    // Blur can be lifted by whoever sits there: what was on the page is not there any more.
+    await lock.getByText(say('shell.locked.closed')).waitFor();
+    expect(await page.locator('main').innerHTML()).toBe('');
+    await lock.getByLabel(say('account.name.label')).fill(NAME);
+    await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);
+    await lock.getByRole('button', { name: say('shell.locked.action') }).click();
+    await page.getByText(say('alerts.suspended'), { exact: true }).waitFor();
+    await administrator.people.reinstate(fromHex(person));
+    await lock.getByLabel(say('account.name.label')).fill(NAME);
+    await lock.getByLabel(say('public.sign-in.passphrase')).fill(SECOND);
+    await lock.getByRole('button', { name: say('shell.locked.action') }).click();
+    await lock.waitFor({ state: 'detached' });
+    await context.close();
+  });
+});
+
+describe('over all of it', () => {
+  it('and no page complained, or was refused anything by its own policy', () => {
+    expect(world.complaints).toEqual([]);
+  });
+});

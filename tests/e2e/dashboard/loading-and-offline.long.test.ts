@@ -1,0 +1,314 @@
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { eventually, serveFake } from '../../unit/dashboard/harness.ts';
+import { DashboardWorld, go, signIn } from './support/dashboard-fixture.ts';
+import { openPatientWorld, PASSPHRASE } from './support/patient-fixture.ts';
+import type { PatientWorld } from './support/patient-fixture.ts';
+import { HOME_BYTES_MAX, HOME_SOURCES, LoadPath } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
+import { say } from './support/ui-text.ts';
+
+let all: PatientWorld;
+
+beforeAll(async () => {
+  all = await openPatientWorld(await DashboardWorld.open('calm pages', 24_500));
+});
+afterAll(async () => all.world.close());
+
+/** Bytes of every asset as they came over the wire, by path; a worker's too. */
+function countTransfers(page: Page): Map<string, number> {
+  const received = new Map<string, number>();
+  page.on('response', (response) => {
+    const { pathname } = new URL(response.url());
+    const length = Number(response.headers()['content-length'] ?? '0');
+    received.set(pathname, Math.max(received.get(pathname) ?? 0, length));
+  });
+  return received;
+}
+
+/** Those of the app, with what each took; a page is one of them. */
+function appFiles(received: ReadonlyMap<string, number>): [string, number][] {
+  return [...received].filter(([path]) => !path.startsWith('/api/') && path !== '/service-worker.js');
+}
+
+const bytesOf = (received: ReadonlyMap<string, number>): number =>
+  appFiles(received).reduce((sum, [, length]) => sum + length, 0);
+
+describe('what a browser loads', () => {
+  it('shows the start page while the worker is still loading', async () => {
+    const { page, context } = await all.world.window();
+    let isAsked = false;
+    // The request for the worker's script is never answered.
+    await context.route('**/assets/worker.*.js', () => void (isAsked = true));
+    await page.goto('/');
+    await page.getByLabel(say('public.sign-in.name')).fill('maria');
+    await eventually(() => Promise.resolve(isAsked)).toBe(true);
+    await context.close();
+  });
+
+  it('for the patient’s home is what the budget counts, and within it', async () => {
+    const { page, context } = await all.world.window();
+    const received = countTransfers(page);
+    // Unchanged since it was shown last, here or in another window, it would be there without being read.
+    await all.page.goto('about:blank');
+    const patient = all.maria.keys.id;
+    await all.alice.sharing.requestAccess({ patient, to: patient });
+    await signIn(page, 'maria', PASSPHRASE);
+    await page.getByText(say('clinical.ahead.none')).waitFor();
+    // The worker and what it loads are among them, also what comes last.
+    const expected = [...new LoadPath().filesFor(HOME_SOURCES)].map((name) => `/${name}`);
+    await eventually(() => Promise.resolve(expected.filter((name) => !received.has(name)))).toEqual([]);
+    const files = appFiles(received);
+    expect(files.filter(([, length]) => length === 0)).toEqual([]);
+    const got = files.map(([name]) => name);
+    expect(got.filter((name) => /\.(js|css)$/.test(name) && !expected.includes(name))).toEqual([]);
+    expect(bytesOf(received)).toBeLessThanOrEqual(HOME_BYTES_MAX);
+    await context.close();
+  });
+});
+
+/** Every byte that the page's origin keeps in this browser, as text: names, keys and values. */
+async function keptText(page: Page): Promise<string> {
+  return page.evaluate(async () => {
+    const parts: string[] = [
+      document.cookie,
+      JSON.stringify(Object.entries(localStorage)),
+      JSON.stringify(Object.entries(sessionStorage)),
+    ];
+    const textOf = (value: unknown): string =>
+      JSON.stringify(value, (_, one: unknown) =>
+        one instanceof Uint8Array ? Array.from(one, (byte) => String.fromCharCode(byte)).join('') : one,
+      );
+    for (const { name } of await indexedDB.databases()) {
+      const database = await new Promise<IDBDatabase>((resolve, reject) => {
+        const request = indexedDB.open(name ?? '');
+        request.addEventListener('success', () => resolve(request.result));
+        request.addEventListener('error', () => reject(new Error('no database')));
+      });
+      for (const store of database.objectStoreNames) {
+        const all = await new Promise<unknown>((resolve) => {
+          const request = database.transaction(store).objectStore(store).getAll();
+          request.addEventListener('success', () => resolve(request.result));
+        });
+        parts.push(store, textOf(all));
+      }
+      database.close();
+    }
+    for (const name of await caches.keys()) {
+      const cache = await caches.open(name);
+      for (const request of await cache.keys()) {
+        parts.push(request.url, (await (await cache.match(request))?.text()) ?? '');
+      }
+    }
+    return parts.join('\n');
+  });
+}
+
+async function countOf(page: Page, store: 'drafts' | 'heights'): Promise<number> {
+  return page.evaluate(
+    (name) =>
+      new Promise<number>((resolve) => {
+        const request = indexedDB.open('phr-mesh');
+        request.addEventListener('success', () => {
+          const database = request.result;
+          if (!database.objectStoreNames.contains(name)) return resolve(-1);
+          const asked = database.transaction(name).objectStore(name).count();
+          asked.addEventListener('success', () => {
+            database.close();
+            resolve(asked.result);
+          });
+        });
+      }),
+    store,
+  );
+}
+
+describe('a form that was not sent', () => {
+  const CANARY = 'systolicum murmurans apicem quaerit';
+  let page: Page;
+  let note: string;
+
+  beforeAll(async () => {
+    await all.maria.care.acceptAssignment(all.alice.keys.id);
+    await all.alice.account.addPassphrase({ name: 'alice', passphrase: PASSPHRASE });
+    ({ page } = await all.world.window());
+    note = `/doctor/patients/${toHex(all.maria.keys.id)}/note`;
+    await signIn(page, 'alice', PASSPHRASE);
+    await page.waitForURL((url) => url.pathname === '/doctor');
+  });
+
+  it('lies sealed in the browser and comes back after a reload', async () => {
+    await go(page, note);
+    await page.getByLabel(say('doctor.note.text'), { exact: true }).fill(CANARY);
+    await eventually(() => countOf(page, 'drafts')).toBe(1);
+    const kept = await keptText(page);
+    expect(kept).toContain('/assets/');
+    const telling = [...CANARY.split(' '), toHex(all.maria.keys.id), 'KELLER'];
+    expect(telling.filter((word) => kept.includes(word))).toEqual([]);
+    await page.reload();
+    await page.getByText(/^Brought back: what you typed until/).waitFor();
+    expect(await page.getByLabel(say('doctor.note.text'), { exact: true }).inputValue()).toBe(CANARY);
+  });
+
+  it('is not said to be unsent when it was on its way and no answer came', async () => {
+    await page.route('**/api/v1/transactions', () => undefined);
+    await page.getByLabel(say('doctor.note.name'), { exact: true }).fill('Murmur');
+    const sent = page.waitForRequest('**/api/v1/transactions');
+    await page.getByRole('button', { name: say('doctor.note.action') }).click();
+    await sent;
+    await page.reload();
+    await page.getByText(say('error.timed-out.action')).waitFor();
+    await page.unroute('**/api/v1/transactions');
+  });
+
+  it('is in reach of a second tab of hers, and of none once nobody touched a page for long or the browser was closed', async () => {
+    const context = page.context();
+    const box = await page.evaluate(() => localStorage.getItem('phr-session') ?? '');
+    /** With what the browser keeps, as it was. */
+    const tab = async (touchedMinutesAgo: number): Promise<Page> => {
+      const opened = await context.newPage();
+      const kept = { 'phr-session': box, 'phr-touched': String(Date.now() - touchedMinutesAgo * 60_000) };
+      await opened.addInitScript((all) => {
+        for (const [name, value] of Object.entries(all)) localStorage.setItem(name, value);
+      }, kept);
+      await opened.goto(note);
+      return opened;
+    };
+    const second = await tab(0);
+    await second.getByText(/^Brought back: what you typed until/).waitFor();
+    await second.close();
+    const cookie = (await context.cookies()).find(({ name }) => name === 'phr-session');
+    // A browser that is closed forgets what names no end.
+    expect(cookie?.expires).toBe(-1);
+    // Else it would go on saying that somebody is here.
+    await page.goto('about:blank');
+    const idle = await tab(11);
+    await idle.getByText(say('shell.sign-in-first.title')).waitFor();
+    await idle.close();
+    await context.clearCookies();
+    const closed = await tab(0);
+    await closed.getByText(say('shell.sign-in-first.title')).waitFor();
+    await closed.evaluate(() => localStorage.removeItem('phr-touched'));
+    await closed.close();
+    await signIn(page, 'alice', PASSPHRASE);
+    await page.waitForURL((url) => url.pathname === '/doctor');
+    await eventually(() => page.evaluate(() => localStorage.getItem('phr-session'))).not.toBeNull();
+    // She need not touch the first tab before she opens another.
+    const next = await context.newPage();
+    await next.goto(note);
+    await next.getByText(/^Brought back: what you typed until/).waitFor();
+    await next.close();
+  });
+
+  it('is another person’s no more than any other secret, in the same browser', async () => {
+    await page.getByRole('button', { name: say('shell.sign-out') }).click();
+    await page.getByRole('dialog').getByRole('heading', { name: 'One form is not sent yet' }).waitFor();
+    // She is signed out before she answers.
+    expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
+    await page.getByRole('button', { name: say('shell.drafts.keep') }).click();
+    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    expect(await countOf(page, 'drafts')).toBe(1);
+    expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
+    await page.reload();
+    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    await signIn(page, 'maria', PASSPHRASE);
+    await page.waitForURL((url) => url.pathname === '/patient');
+    // Nothing is asked: she has none.
+    await page.getByRole('button', { name: say('shell.sign-out') }).click();
+    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    expect(await countOf(page, 'drafts')).toBe(1);
+  });
+
+  it('goes when its owner says so on the way out', async () => {
+    await signIn(page, 'alice', PASSPHRASE);
+    await page.waitForURL((url) => url.pathname === '/doctor');
+    await page.getByRole('button', { name: say('shell.sign-out') }).click();
+    await page.getByRole('button', { name: say('shell.drafts.drop') }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    expect(await countOf(page, 'drafts')).toBe(0);
+  });
+
+  it('goes when it was sent', async () => {
+    await signIn(page, 'maria', PASSPHRASE);
+    await page.waitForURL((url) => url.pathname === '/patient');
+    await go(page, '/patient/add');
+    await page.getByLabel(say('patient.reading.systolic')).fill('121');
+    await eventually(() => countOf(page, 'drafts')).toBe(1);
+    await page.getByLabel(say('patient.reading.diastolic')).fill('79');
+    await page.getByRole('button', { name: say('patient.reading.add') }).click();
+    await page.getByText(say('patient.reading.added')).waitFor();
+    await eventually(() => countOf(page, 'drafts')).toBe(0);
+  });
+});
+
+describe('an older copy of the network', () => {
+  it('is refused in a later visit, in clear words', async () => {
+    const { page, context } = await all.world.window();
+    await signIn(page, 'maria', PASSPHRASE);
+    await page.getByText(say('patient.home.hello')).waitFor();
+    await eventually(() => countOf(page, 'heights')).toBe(1);
+    // As if this browser had seen the network further on: for it, the node now shows an older copy.
+    await page.evaluate(
+      () =>
+        new Promise<void>((resolve) => {
+          const request = indexedDB.open('phr-mesh');
+          request.addEventListener('success', () => {
+            const transaction = request.result.transaction('heights', 'readwrite');
+            const heights = transaction.objectStore('heights');
+            const known = heights.getAll();
+            known.addEventListener('success', () => {
+              const [first] = known.result as { chain: string; height: number }[];
+              if (first !== undefined) heights.put({ ...first, height: first.height + 1_000_000 });
+            });
+            transaction.addEventListener('complete', () => {
+              request.result.close();
+              resolve();
+            });
+          });
+        }),
+    );
+    await page.reload();
+    await signIn(page, 'maria', PASSPHRASE);
+    await page.getByText(say('error.stale-head.message')).waitFor();
+    expect(new URL(page.url()).pathname).toBe('/');
+    await context.close();
+  });
+});
+
+describe('without the node', () => {
+  it('the app opens from what the browser kept, says what is safe, and goes on by itself', async () => {
+    const served = await serveFake({});
+    const context = await all.world.browser.newContext();
+    const page = await context.newPage();
+    await page.goto(`http://north.localhost:${served.port}/`);
+    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    await page.evaluate(async () => {
+      await navigator.serviceWorker.ready;
+    });
+    const paths = await page.evaluate(async () => {
+      const [name = ''] = await caches.keys();
+      return (await (await caches.open(name)).keys()).map(({ url }) => new URL(url).pathname);
+    });
+    expect(
+      paths.filter((path) => path !== '/' && !/^\/assets\/.+\.[\w-]{7}\.(js|css|svg)$/.test(path)),
+    ).toEqual([]);
+    // Page, icon, styles, script, worker, and the start page with its parts.
+    expect(paths.length).toBeGreaterThanOrEqual(7);
+    await served.dashboard.stop();
+    await page.reload();
+    await page.getByText(say('shell.away.title')).waitFor();
+    await page.getByLabel(say('public.sign-in.name')).waitFor();
+    // What was not kept can not be shown; as soon as the node answers it is, and nobody has to ask again.
+    await page
+      .getByRole('link', { name: say('shell.footer.verify') })
+      .first()
+      .click();
+    await page.getByText(say('error.unreachable.message')).waitFor();
+    const again = await serveFake({ services: served.services, options: { port: served.port } });
+    await page.getByRole('heading', { level: 1, name: say('shell.footer.verify') }).waitFor();
+    await page.getByText('is out of reach').waitFor({ state: 'detached' });
+    await again.dashboard.stop();
+    await context.close();
+  });
+});

@@ -1,0 +1,197 @@
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ALL_ROUTES } from '../../../dashboard/app/router/all-routes.ts';
+import { CLINIC_PEOPLE } from '../../../scripts/devnet/scenario/clinic-people.ts';
+import { STUDIES } from '../../../scripts/devnet/scenario/clinic-plan.ts';
+import { ClinicWorld } from './support/clinic-fixture.ts';
+import { arrive } from './support/journey-steps.ts';
+import { findParameters, VISITORS, visitsOf } from './support/route-visits.ts';
+import type { Visit } from './support/route-visits.ts';
+import { literals } from './support/untranslated-text.ts';
+import { rolesAtWork } from './role-workflows.ts';
+import {
+  brokenWords,
+  COLOURS,
+  DESK,
+  faultsInForcedColours,
+  faultsOfAxe,
+  layOut,
+  PHONE,
+  speak,
+  tooWide,
+  WALL,
+} from './support/page-checks.ts';
+import { visitorAtWork } from './registration-workflow.ts';
+import { IS_LONG } from '../../tier.ts';
+
+/** One walk over every page of the app, in a clinic in which every page has something in it. */
+
+/** Names of this world, numbers of people, ids, codes: what stands on pages and is no word of ours. */
+const DATA = new RegExp(
+  [
+    String.raw`\b[0-9a-f]{8,}\b`,
+    String.raw`\b(?:LIC|MRN|PHR)-[\d-]+`,
+    String.raw`\b\d{2}-(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)-\d{4}(?: \d{2}:\d{2}(?::\d{2})?(?: UTC)?)?`,
+    ...CLINIC_PEOPLE.flatMap(({ given, family, field }) => [
+      given,
+      family,
+      family.toUpperCase(),
+      ...(field === undefined ? [] : [field]),
+    ]),
+    ...Object.values(STUDIES).map(({ title }) => title),
+    'north',
+    'east',
+    'south',
+    'west',
+    // What a record is called.
+    'Letter after visit',
+    'Consent Document',
+  ].join('|'),
+  'u',
+);
+
+let world: ClinicWorld;
+let visits: ReadonlyMap<string, Visit> = new Map();
+const windowOf = (who: string | null): Promise<Page> => world.windowOf(who);
+
+/** What the walk found wrong, for the tests to speak of. */
+const found: Record<'marked' | 'arabic' | 'printed', string[]> = { marked: [], arabic: [], printed: [] };
+let printed = 0;
+
+beforeAll(async () => {
+  world = await ClinicWorld.open(14_400, [...VISITORS, 'north-admin-2']);
+  visits = visitsOf(world, await findParameters(windowOf));
+});
+
+// Every person goes over her routes; two at a time, as a clinic has more than one screen.
+beforeAll(async () => {
+  const rounds = [...Map.groupBy(visits, ([, { who }]) => who)];
+  const walker = async (): Promise<void> => {
+    for (let next = rounds.shift(); next !== undefined; next = rounds.shift()) {
+      const page = await windowOf(next[0]);
+      for (const [at, [pattern, { path }]] of next[1].entries()) await look(page, pattern, path, at === 0);
+      // A page that is left open is read anew after every block of those who work.
+      await arrive(page, '/recover');
+    }
+  };
+  await Promise.all([walker(), walker()]);
+});
+afterAll(async () => world?.close());
+
+/** A page is opened once, and then looked at in every way: to open it costs as much as all of them. */
+async function look(page: Page, pattern: string, path: string, isFirst: boolean): Promise<void> {
+  const note = (kind: keyof typeof found, faults: string[]): void =>
+    void found[kind].push(...faults.map((fault) => `${path}: ${fault}`));
+  await arrive(page, path);
+  // Its first tab is looked at in the pages of doctor and guardian.
+  if (pattern === '/patient/records') {
+    await page.locator('#tab-timeline').press('Enter');
+    await page.locator('#panel-timeline .proof-line').waitFor();
+  }
+  note('marked', await faultsOf(page));
+  if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
+  // `npm test` sees the other appearances on each person's first page, the long tier on every page.
+  if (!isFirst && !IS_LONG) return;
+  note('marked', await faultsOfAppearances(page, isFirst));
+  await speak(page, 'ar');
+  note('arabic', await faultsInArabic(page));
+  await layOut(page, DESK);
+  await speak(page, 'pseudo');
+}
+
+const as = (how: string, faults: string[]): string[] => faults.map((fault) => `${how}: ${fault}`);
+
+/** Faults of a page in the marked language, at the width of a desk. */
+async function faultsOf(page: Page): Promise<string[]> {
+  return [
+    ...as('failed', await page.locator('.failure').allInnerTexts()),
+    ...as('not in a locale file', await literals(page, DATA)),
+    ...(await tooWide(page, DESK)),
+    ...as('broken', await brokenWords(page)),
+  ];
+}
+
+/** Faults that axe finds, and faults in other colours and widths. Leaves the page as wide as a phone. */
+async function faultsOfAppearances(page: Page, isFirst: boolean): Promise<string[]> {
+  const faults = [
+    // On a desk there is nothing more than on a phone but the menu, which is the same on all pages of a person.
+    ...(await faultsOfAxe(page, isFirst ? {} : COLOURS)),
+    ...as('forced colours', await faultsInForcedColours(page)),
+    ...(await tooWide(page, WALL)),
+    ...(await tooWide(page, PHONE)),
+  ];
+  await page.emulateMedia({ colorScheme: 'dark' });
+  faults.push(...as('dark, on a phone', await faultsOfAxe(page)));
+  await page.emulateMedia({ colorScheme: 'light' });
+  return faults;
+}
+
+/** What is wrong with it from right to left. */
+async function faultsInArabic(page: Page): Promise<string[]> {
+  const { direction, heading } = await page.evaluate(() => ({
+    direction: getComputedStyle(document.querySelector('main') ?? document.body).direction,
+    heading: document.querySelector('h1')?.innerText ?? 'none',
+  }));
+  const isOurs = /\p{L}/u.test(heading.replaceAll(new RegExp(DATA.source, 'gu'), ''));
+  return [
+    ...(direction === 'rtl' ? [] : ['runs from left to right']),
+    ...(await tooWide(page, PHONE)),
+    ...(isOurs && !/\p{Script=Arabic}/u.test(heading) ? [`heading: ${heading}`] : []),
+  ];
+}
+
+async function faultsOnPaper(page: Page): Promise<string[]> {
+  await page.emulateMedia({ media: 'print' });
+  const shown = (selector: string): Promise<number> =>
+    page.locator(selector).evaluateAll((all) => all.filter((one) => one.checkVisibility()).length);
+  const banners = await shown('.patient-banner');
+  const controls = await shown('nav, .masthead-end, .footer, button, select, summary');
+  await page.emulateMedia({ media: 'screen' });
+  printed += 1;
+  return banners === 1 && controls === 0 ? [] : [`${banners} banners, ${controls} things to press`];
+}
+
+describe('every route', () => {
+  it('is in the walk, and the walk has no other', () => {
+    expect([...visits.keys()].toSorted()).toEqual(ALL_ROUTES.map(({ path }) => path).toSorted());
+  });
+
+  it('has nothing that axe objects to, light, dark or in forced colours, on a desk or a phone, no literal string, and fits 360 to 1,920 px', () => {
+    expect(found.marked).toEqual([]);
+  });
+
+  it('runs from right to left in Arabic, and fits', () => {
+    expect(found.arabic).toEqual([]);
+  });
+
+  it('of a record prints its banner, its contents and nothing to press', () => {
+    expect(found.printed).toEqual([]);
+    // A record and a series, each for patient, guardian, doctor and colleague.
+    expect(printed).toBe(8);
+  });
+
+  if (IS_LONG) visitorAtWork(() => world);
+
+  it('would be found out: axe objects to what is wrong on a phone and in the dark', async () => {
+    const page = await world.inEnglish(null);
+    await arrive(page, '/about');
+    expect(await tooWide(page, PHONE)).toEqual([]);
+    await page.evaluate(() => document.querySelector('main')?.append(document.createElement('button')));
+    expect((await faultsOfAxe(page)).map((fault) => fault.split(':')[0])).toEqual(['button-name']);
+    await page.emulateMedia({ colorScheme: 'dark' });
+    await page.evaluate(() => {
+      const line = document.querySelector<HTMLElement>('main p');
+      // Not the colour of what lies under it: that axe takes for hidden on purpose.
+      if (line !== null) line.style.color = '#333333';
+    });
+    expect((await faultsOfAxe(page)).join()).toContain('color-contrast');
+  });
+});
+
+describe('over all of it', () => {
+  if (IS_LONG) rolesAtWork(() => world);
+
+  it('and no page complained, or was refused anything by its own policy', () => {
+    expect(world.complaints).toEqual([]);
+  });
+});

@@ -1,0 +1,92 @@
+import type { BrowserContext, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import { DashboardWorld, signIn } from './support/dashboard-fixture.ts';
+import { say } from './support/ui-text.ts';
+
+const ACCOUNT = { name: 'ward-patient', passphrase: 'seven storks over the mill' };
+
+let world: DashboardWorld;
+let patient: PhrClient;
+let context: BrowserContext;
+let first: Page;
+let second: Page;
+let token: string;
+
+const signOutButton = (page: Page) => page.getByRole('button', { name: say('shell.sign-out') });
+const keptAccount = (page: Page) => page.evaluate(() => localStorage.getItem('phr-session'));
+
+/** Asks the node with the session that the browser had, as somebody who copied its cookie would. */
+const statusOfSession = async (): Promise<number> => {
+  const headers = { authorization: `Bearer ${token}` };
+  return (await fetch(`${world.node().apiUrl}/api/v1/session/wrapping-key`, { headers })).status;
+};
+
+beforeAll(async () => {
+  world = await DashboardWorld.shared('shared computer');
+  patient = await world.client(ACCOUNT.name);
+  await patient.people.register({ role: 'patient', home: patient.nodeId });
+  await world.approve(toHex(patient.keys.id));
+  await patient.account.addPassphrase(ACCOUNT);
+});
+afterAll(async () => world.close());
+
+beforeEach(async () => {
+  ({ page: first, context } = await world.window());
+  await signIn(first, ACCOUNT.name, ACCOUNT.passphrase);
+  await expect.poll(() => keptAccount(first)).not.toBeNull();
+  second = await context.newPage();
+  await second.goto('/account');
+  await signOutButton(second).waitFor();
+  token = (await context.cookies()).find(({ name }) => name === 'phr-session')!.value;
+  expect(await statusOfSession()).toBe(200);
+});
+afterEach(() => context.close());
+
+describe('at a shared computer', () => {
+  it('a sign-out without a network closes every tab, and the next page ends the session', async () => {
+    await context.setOffline(true);
+    // The simulated outage is lifted while a tab closes, and a keepalive request then reaches the node.
+    for (const page of [first, second])
+      await page.evaluate(() => {
+        window.fetch = () => Promise.reject(new TypeError('offline'));
+      });
+    await signOutButton(first).click();
+    await first.close();
+    await second.waitForURL((url) => url.pathname === '/');
+    await signOutButton(second).waitFor({ state: 'detached' });
+    expect(await keptAccount(second)).toBeNull();
+    await second.close();
+    expect(await statusOfSession()).toBe(200);
+    await context.setOffline(false);
+    await (await context.newPage()).goto('/');
+    await expect.poll(statusOfSession).toBe(401);
+  });
+
+  it('a lock covers every tab and ends the session, and one unlock opens them again', async () => {
+    const [credential] = await patient.account.wraps();
+    const removal = await first.evaluate(async (lookup) => {
+      const init = { method: 'POST', headers: { 'content-type': 'application/json' } };
+      return (await fetch('/api/v1/wraps/removal', { ...init, body: JSON.stringify({ lookup }) })).status;
+    }, credential!.lookup);
+    expect([removal, await patient.account.wraps()]).toEqual([401, [credential]]);
+
+    await context.setOffline(true);
+    await first.evaluate(() => {
+      const { now } = Date;
+      Date.now = () => now() + 11 * 60_000;
+      document.dispatchEvent(new Event('visibilitychange'));
+      Date.now = now;
+    });
+    for (const page of [first, second]) await page.getByText(say('shell.locked.idle')).waitFor();
+    await context.setOffline(false);
+    await expect.poll(statusOfSession).toBe(401);
+
+    await first.getByRole('dialog').getByLabel(say('account.name.label')).fill(ACCOUNT.name);
+    await first.getByRole('dialog').getByLabel(say('public.sign-in.passphrase')).fill(ACCOUNT.passphrase);
+    await first.getByRole('button', { name: say('shell.locked.action') }).click();
+    for (const page of [first, second]) await page.getByRole('dialog').waitFor({ state: 'detached' });
+    expect(world.complaints).toEqual([]);
+  });
+});

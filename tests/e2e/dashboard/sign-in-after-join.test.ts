@@ -1,0 +1,76 @@
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { MEMBERS_TRUST_MS } from '#client/sdk';
+import { addNode } from '../../../scripts/devnet/commands/add-node.ts';
+import { DashboardWorld, signIn } from './support/dashboard-fixture.ts';
+import { applyAsPatient, enter, PASSPHRASE, press } from './support/journey-steps.ts';
+import { say } from './support/ui-text.ts';
+
+let world: DashboardWorld;
+
+beforeAll(async () => {
+  world = await DashboardWorld.open('dashboard after a join', 21_300);
+});
+afterAll(async () => world.close());
+
+/** Changes the hash of the members that this browser has stored. Resolves to false while it has stored no change of members. */
+const alterStoredMembers = (page: Page): Promise<boolean> =>
+  page.evaluate(
+    () =>
+      new Promise<boolean>((resolve) => {
+        const opening = indexedDB.open('phr-mesh');
+        opening.addEventListener('success', () => {
+          const transaction = opening.result.transaction('heights', 'readwrite');
+          const heights = transaction.objectStore('heights');
+          const all = heights.getAll();
+          let isAltered = false;
+          all.addEventListener('success', () => {
+            const [kept] = all.result as { trust?: { fromHeight: number } }[];
+            isAltered = (kept?.trust?.fromHeight ?? 0) > 1;
+            // The height keeps the page from writing the true members again.
+            const trust = { ...kept?.trust, hash: new Uint8Array(32) };
+            if (isAltered) heights.put({ ...kept, height: 1_000_000, trust });
+          });
+          transaction.addEventListener('complete', () => {
+            opening.result.close();
+            resolve(isAltered);
+          });
+        });
+      }),
+  );
+
+it('people sign in, recover and register after a member joins a network older than 30 days', async () => {
+  const name = world.node().administrators[0]!;
+  const { account, genesis } = await world.client(name);
+  expect(Date.now() - genesis.timeMs).toBeGreaterThan(MEMBERS_TRUST_MS);
+  await account.addPassphrase({ name, passphrase: PASSPHRASE });
+  const { page: returning } = await world.window();
+  await enter(returning, name, 'administrator');
+  await returning.goto('about:blank');
+
+  await addNode(world.dataDir, { io: { out: () => undefined, signal: new AbortController().signal } });
+
+  await enter(returning, name, 'administrator');
+
+  const { page: fresh } = await world.window();
+  await enter(fresh, name, 'administrator');
+  await fresh.context().close();
+
+  const { page: recovering } = await world.window();
+  await recovering.goto('/recover/code');
+  await recovering.getByLabel(say('account.recovery.title'), { exact: true }).fill(account.recoveryCode());
+  await press(recovering, say('public.recover.action'));
+  await recovering.getByLabel(say('public.passphrase.again')).waitFor();
+  await recovering.context().close();
+
+  const { page: applicant } = await world.window();
+  const { id } = await applyAsPatient(applicant, { account: 'maria', family: 'Keller', given: 'Maria' });
+  expect(id).toMatch(/^[0-9a-f]{64}$/);
+  await applicant.context().close();
+
+  // A browser that has verified other members refuses this node's history.
+  await expect.poll(() => alterStoredMembers(returning)).toBe(true);
+  await signIn(returning, name, PASSPHRASE);
+  await returning.getByText(say('error.proof-invalid.another history.message')).waitFor();
+  expect(world.complaints).toEqual([]);
+});

@@ -1,0 +1,126 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Browser, Page } from 'playwright-core';
+import { ensureBuilt } from '../../../../dashboard/build.ts';
+import { endNodes } from '../../../../scripts/devnet/processes/lifecycle.ts';
+import { planDevnet } from '../../../../scripts/devnet/plan.ts';
+import { findFreeBasePort } from '../../../../scripts/devnet/ports.ts';
+import { accountsOf } from '../../../../scripts/devnet/scenario/accounts.ts';
+import type { SeededAccount } from '../../../../scripts/devnet/scenario/accounts.ts';
+import { playScenario } from '../../../../scripts/devnet/scenario/scenario.ts';
+import { readState, requireState } from '../../../../scripts/devnet/state-file.ts';
+import { bringUp } from '../../../../scripts/devnet/commands/up.ts';
+import { launchChromium } from './chromium.ts';
+import { DESK, layOut, speak, WINDOW } from './page-checks.ts';
+
+/** Enough for every list and plot to have its full shape; each day is opened by patient, doctor, guardian and study. */
+const WEARABLE_DAYS = 5;
+
+/** The scenario `clinic` on four real nodes, and a browser. */
+export class ClinicWorld {
+  readonly #scratch: string | undefined;
+  readonly #dataDir: string;
+  readonly #windows = new Map<string | null, Promise<Page>>();
+  readonly accounts: readonly SeededAccount[];
+  readonly browser: Browser;
+  /** What pages said on their consoles that was no mere word. */
+  readonly complaints: string[] = [];
+
+  private constructor(init: {
+    scratch: string | undefined;
+    dataDir: string;
+    accounts: SeededAccount[];
+    browser: Browser;
+  }) {
+    this.#scratch = init.scratch;
+    this.#dataDir = init.dataDir;
+    this.accounts = init.accounts;
+    this.browser = init.browser;
+  }
+
+  static async open(fromPort: number, signingIn: readonly string[]): Promise<ClinicWorld> {
+    const running = process.env['PHR_CLINIC_DATA'];
+    if (running !== undefined) return ClinicWorld.#attach(running);
+    await ensureBuilt();
+    const scratch = mkdtempSync(join(tmpdir(), 'phr-clinic-e2e-'));
+    const dataDir = join(scratch, 'devnet');
+    const plan = planDevnet({ seed: 'clinic', nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
+    const io = { out: () => undefined, signal: new AbortController().signal };
+    await bringUp(dataDir, plan, { fresh: true, io });
+    await playScenario('clinic', {
+      dataDir,
+      plan,
+      io,
+      nowMs: Date.now(),
+      signingIn,
+      wearableDays: WEARABLE_DAYS,
+    });
+    const accounts = accountsOf(plan, 'clinic');
+    return new ClinicWorld({ scratch, dataDir, accounts, browser: await launchChromium() });
+  }
+
+  /** To a clinic that runs already, which outlives the tests: for who writes them. */
+  static async #attach(dataDir: string): Promise<ClinicWorld> {
+    const accounts = accountsOf(requireState(dataDir).plan, 'clinic');
+    return new ClinicWorld({ scratch: undefined, dataDir, accounts, browser: await launchChromium() });
+  }
+
+  async close(): Promise<void> {
+    await this.browser.close();
+    if (this.#scratch === undefined) return;
+    if (readState(this.#dataDir) !== undefined) await endNodes(this.#dataDir);
+    rmSync(this.#scratch, { recursive: true, force: true });
+  }
+
+  account(name: string): SeededAccount {
+    return this.accounts.find((each) => each.name === name)!;
+  }
+
+  /** The window of a person, opened once: a sign-in costs as much as five pages. Null is a stranger at north. */
+  windowOf(name: string | null): Promise<Page> {
+    const window = this.#windows.get(name) ?? this.#markedWindow(name);
+    this.#windows.set(name, window);
+    return window;
+  }
+
+  /** The same window, for somebody who works in it. */
+  async inEnglish(name: string | null): Promise<Page> {
+    const page = await this.windowOf(name);
+    await speak(page, 'en');
+    return page;
+  }
+
+  /** In the pseudo language, in which every word of ours is in brackets. */
+  async #markedWindow(name: string | null): Promise<Page> {
+    const { passphrase, url } = this.account(name ?? 'ada-nilsen');
+    const page = await this.#window(url);
+    // Not by way of the home, which opens the whole record.
+    await page.goto('/?lang=pseudo&next=/recover');
+    if (name === null) return page;
+    await page.locator('#account-name').fill(name);
+    await page.locator('#passphrase').fill(passphrase);
+    await page.keyboard.press('Enter');
+    await page.waitForURL((at) => at.pathname === '/recover');
+    return page;
+  }
+
+  async #window(baseURL: string): Promise<Page> {
+    const context = await this.browser.newContext({
+      baseURL,
+      reducedMotion: 'reduce',
+      serviceWorkers: 'block',
+      viewport: WINDOW,
+    });
+    // Somebody sits before it: on a busy machine a window would lock while it waits for its turn.
+    await context.addInitScript(() => setInterval(() => dispatchEvent(new Event('keydown')), 60_000));
+    const page = await context.newPage();
+    await layOut(page, DESK);
+    page.on('console', (message) => {
+      const isRefusedRequest = message.text().startsWith('Failed to load resource');
+      if (message.type() === 'error' && !isRefusedRequest) this.complaints.push(message.text());
+    });
+    page.on('pageerror', (error) => this.complaints.push(error.message));
+    return page;
+  }
+}

@@ -1,0 +1,196 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { AxeResults } from 'axe-core';
+import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
+import { fromHex } from '#crypto';
+import type { Backend, PersonKeys } from '#crypto';
+import { createNativeBackend } from '#crypto/native';
+import { createClient } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { readStatus } from '#cli';
+import { ensureBuilt } from '../../../../dashboard/build.ts';
+import { nodeFiles } from '../../../../scripts/devnet/processes/spawn.ts';
+import { endNodes, signalNode, startNode } from '../../../../scripts/devnet/processes/lifecycle.ts';
+import { planDevnet } from '../../../../scripts/devnet/plan.ts';
+import type { DevnetPlan, NodePlan } from '../../../../scripts/devnet/plan.ts';
+import { poll } from '../../../../scripts/devnet/poll.ts';
+import { findFreeBasePort } from '../../../../scripts/devnet/ports.ts';
+import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
+import { personKeysOf } from '../../../../scripts/devnet/seeded-keys.ts';
+import { viewNodes, waitReady } from '../../../../scripts/devnet/processes/readiness.ts';
+import { readState, requireState } from '../../../../scripts/devnet/state-file.ts';
+import { bringUp } from '../../../../scripts/devnet/commands/up.ts';
+import { launchChromium } from './chromium.ts';
+import { say } from './ui-text.ts';
+import { WAIT_MS } from '../../../tier.ts';
+
+const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+
+async function startNetwork(dataDir: string, seed: string, fromPort: number): Promise<void> {
+  await ensureBuilt();
+  const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
+  await bringUp(dataDir, plan, {
+    fresh: true,
+    io: { out: () => undefined, signal: new AbortController().signal },
+  });
+}
+
+/** Four node processes that serve the built dashboard, and a browser. */
+export class DashboardWorld {
+  /** Names this file's people in the shared network; undefined when the network is this file's own. */
+  readonly #group: string | undefined;
+  readonly dataDir: string;
+  readonly #backend: Backend;
+  readonly #nodeIds = new Map<string, string>();
+  readonly plan: DevnetPlan;
+  readonly browser: Browser;
+  /** What pages said on their consoles that was no mere word: errors, refusals of the policy. */
+  readonly complaints: string[] = [];
+
+  private constructor(dataDir: string, backend: Backend, browser: Browser, group?: string) {
+    this.#group = group;
+    this.dataDir = dataDir;
+    this.#backend = backend;
+    this.plan = requireState(dataDir).plan;
+    this.browser = browser;
+  }
+
+  /** A new network, for tests that stop or add nodes, inspect them, or need an empty ledger. */
+  static async open(seed: string, fromPort: number): Promise<DashboardWorld> {
+    const dataDir = join(mkdtempSync(join(tmpdir(), 'phr-dashboard-e2e-')), 'devnet');
+    await startNetwork(dataDir, seed, fromPort);
+    return new DashboardWorld(dataDir, await createNativeBackend(), await launchChromium());
+  }
+
+  /**
+   * The network that the files of one run share, one file after the other. Each `group` has its own people, but for the
+   * administrators. An account name may repeat between groups as long as its passphrase differs.
+   */
+  static async shared(group: string): Promise<DashboardWorld> {
+    const dataDir = process.env['PHR_SHARED_NETWORK']!;
+    if (readState(dataDir) === undefined) await startNetwork(dataDir, 'shared', 23_500);
+    return new DashboardWorld(dataDir, await createNativeBackend(), await launchChromium(), group);
+  }
+
+  async close(): Promise<void> {
+    await this.browser.close();
+    if (this.#group !== undefined) return;
+    await endNodes(this.dataDir);
+    rmSync(dirname(this.dataDir), { recursive: true, force: true });
+  }
+
+  #keysOf(name: string): PersonKeys {
+    const isAdministrator = this.plan.nodes.some(({ administrators }) => administrators.includes(name));
+    const isCommon = this.#group === undefined || isAdministrator;
+    return personKeysOf(this.#backend, this.plan.seed, isCommon ? name : `${this.#group} ${name}`);
+  }
+
+  node(name = 'north'): NodePlan {
+    return this.plan.nodes.find((node) => node.name === name)!;
+  }
+
+  /** Number of blocks that lie at a node. */
+  blocksAt(name = 'north'): number {
+    const blocks = join(nodeFiles(this.dataDir, name).data, 'blocks', 'blocks');
+    const found = readdirSync(blocks, { recursive: true, withFileTypes: true });
+    return found.filter((each) => each.isFile()).length;
+  }
+
+  /** A client of the seeded keys of a name, outside of any browser. */
+  async client(person: string | PersonKeys, at = 'north'): Promise<PhrClient> {
+    const node = this.node(at);
+    const nodeId = await this.nodeId(at);
+    const genesis = new Uint8Array(readFileSync(genesisFile(this.dataDir)));
+    const keys = typeof person === 'string' ? this.#keysOf(person) : person;
+    return createClient({ baseUrl: node.apiUrl, genesis, nodeId, backend: this.#backend, keys });
+  }
+
+  async nodeId(at = 'north'): Promise<string> {
+    const known = this.#nodeIds.get(at);
+    if (known !== undefined) return known;
+    const answer = await readStatus(this.node(at).apiUrl, 10_000);
+    if (!answer.ok) throw new Error(answer.reason);
+    this.#nodeIds.set(at, answer.status.node);
+    return answer.status.node;
+  }
+
+  /** Waits until all nodes that answer have what one of them has now: a transaction is answered by its own node first. */
+  async level(): Promise<void> {
+    const heights = async (): Promise<number[]> =>
+      (await viewNodes(this.dataDir)).flatMap((view) => (view.answers ? [view.status.height] : []));
+    const newest = Math.max(...(await heights()));
+    const look = async (): Promise<true | undefined> => Math.min(...(await heights())) >= newest || undefined;
+    if (!(await poll(look, { timeoutMs: WAIT_MS }))) throw new Error(`a node stays below block ${newest}`);
+  }
+
+  /** Kills nodes without a farewell. */
+  async kill(...names: string[]): Promise<void> {
+    for (const name of names) await signalNode(this.dataDir, name, 'SIGKILL');
+  }
+
+  /** Starts killed nodes again, and waits until they answer. */
+  async restart(...names: string[]): Promise<void> {
+    for (const name of names) startNode(this.dataDir, name);
+    await waitReady(this.dataDir, names);
+  }
+
+  /** Every administrator of an institution approves, as far as it takes. */
+  async approve(person: string, at = 'north'): Promise<void> {
+    for (const name of this.node(at).administrators) {
+      const { remaining } = await (await this.client(name, at)).people.approve(fromHex(person));
+      if (remaining === 0) return;
+    }
+  }
+
+  /** A window of its own: no cookies, no storage, no passkeys of another. */
+  async window(
+    options: BrowserContextOptions = {},
+    at = 'north',
+  ): Promise<{ page: Page; context: BrowserContext }> {
+    const context = await this.browser.newContext({
+      baseURL: this.node(at).dashboardUrl,
+      reducedMotion: 'reduce',
+      ...options,
+    });
+    const page = await context.newPage();
+    page.on('console', (message) => {
+      const isRefusedRequest = message.text().startsWith('Failed to load resource');
+      if (message.type() === 'error' && !isRefusedRequest) this.complaints.push(message.text());
+    });
+    page.on('pageerror', (error) => this.complaints.push(error.message));
+    return { page, context };
+  }
+}
+
+/** Goes to a page of the app without loading it anew: what the worker holds stays. */
+export async function go(page: Page, path: string): Promise<void> {
+  await page.evaluate((to) => {
+    history.pushState(null, '', to);
+    dispatchEvent(new PopStateEvent('popstate'));
+  }, path);
+}
+
+/** The door of the node, for who is not signed in: else the page would go on with the session of before. */
+export async function openDoor(page: Page): Promise<void> {
+  await page.context().clearCookies();
+  await page.goto('/');
+}
+
+export async function signIn(page: Page, name: string, passphrase: string): Promise<void> {
+  await openDoor(page);
+  await page.getByLabel(say('public.sign-in.name')).fill(name);
+  await page.getByLabel(say('public.sign-in.passphrase')).fill(passphrase);
+  await page.getByRole('button', { name: say('shell.sign-in'), exact: true }).click();
+}
+
+/** Rule and element of everything that axe objects to. */
+export async function objections(page: Page): Promise<string[]> {
+  // Through the debugger, which the page's own policy does not concern.
+  await page.evaluate(axeSource);
+  const results = await page.evaluate<AxeResults>('axe.run(document, { resultTypes: ["violations"] })');
+  return results.violations.flatMap(({ id, nodes }) =>
+    nodes.map((node) => `${id}: ${node.target.join(' ')}`),
+  );
+}

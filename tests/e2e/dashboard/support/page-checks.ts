@@ -1,0 +1,100 @@
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import type { RunOptions } from 'axe-core';
+import type { CDPSession, Page } from 'playwright-core';
+import { WAIT_MS } from '../../../tier.ts';
+
+const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+
+export const [PHONE, DESK, WALL] = [360, 1280, 1920];
+
+/** The rules that look at colours; the others are the same in every scheme. */
+export const COLOURS: RunOptions = { runOnly: ['color-contrast', 'link-in-text-block'] };
+
+/** What keeps colours of ours where the reader's system forces its own: the rest has the system's contrast. */
+const OWN_COLOURS = `[...document.body.querySelectorAll('*')].filter((element) =>
+  element.checkVisibility() && getComputedStyle(element).forcedColorAdjust === 'none')`;
+
+/** Rule and element of what axe objects to; nothing where `of` is an empty list. */
+export async function faultsOfAxe(page: Page, rules: RunOptions = {}, of = 'document'): Promise<string[]> {
+  // Through the debugger, which the page's own policy does not concern. Once: it is half a megabyte.
+  if (await page.evaluate('window.axe === undefined')) await page.evaluate(`{ ${axeSource} }`);
+  const options = JSON.stringify({ ...rules, resultTypes: ['violations'], reporter: 'no-passes' });
+  return await page.evaluate<string[]>(`(async (of) => of.length === 0 ? [] :
+    (await axe.run(of, ${options})).violations.flatMap(({ id, nodes }) =>
+      nodes.map(({ target }) => id + ': ' + target.join(' '))))(${of})`);
+}
+
+export async function faultsInForcedColours(page: Page): Promise<string[]> {
+  await page.emulateMedia({ forcedColors: 'active' });
+  const faults = await faultsOfAxe(page, COLOURS, OWN_COLOURS);
+  await page.emulateMedia({ forcedColors: 'none' });
+  return faults;
+}
+
+const debuggers = new WeakMap<Page, CDPSession>();
+
+/** To paint a page costs as much as to look at it: it is laid out in full, and painted as a stamp in this. So no mouse works. */
+export const WINDOW = { width: 96, height: 45 };
+
+export async function layOut(page: Page, width: number): Promise<void> {
+  const session = debuggers.get(page) ?? (await page.context().newCDPSession(page));
+  debuggers.set(page, session);
+  const metrics = {
+    width,
+    height: 900,
+    deviceScaleFactor: 1,
+    mobile: false,
+    dontSetVisibleSize: true,
+    scale: WINDOW.width / WALL,
+  };
+  await session.send('Emulation.setDeviceMetricsOverride', metrics);
+}
+
+export async function tooWide(page: Page, width: number): Promise<string[]> {
+  await layOut(page, width);
+  const fits = `innerWidth === ${width} && document.documentElement.scrollWidth <= innerWidth`;
+  if (await page.evaluate(fits)) return [];
+  // What is drawn is drawn anew for the new width, a moment later.
+  return await page
+    .waitForFunction((at) => innerWidth === at && document.documentElement.scrollWidth <= at, width, {
+      timeout: WAIT_MS,
+    })
+    .then(
+      () => [],
+      () => [`wider than a window of ${width}`],
+    );
+}
+
+/** Words on the buttons of a table that stand on two lines. */
+export const brokenWords = (page: Page): Promise<string[]> =>
+  page.evaluate(() =>
+    [...document.querySelectorAll('.table .button')].flatMap(({ firstChild: text }) =>
+      text instanceof Text
+        ? [...text.data.matchAll(/\p{L}+/gu)].flatMap(({ 0: word, index }) => {
+            const range = new Range();
+            range.setStart(text, index);
+            range.setEnd(text, index + word.length);
+            return new Set([...range.getClientRects()].map(({ top }) => top)).size > 1 ? [word] : [];
+          })
+        : [],
+    ),
+  );
+
+/** Changes the language of the page as it stands, by its own list, which does not offer the marked one. */
+export async function speak(page: Page, language: 'en' | 'ar' | 'pseudo'): Promise<void> {
+  await page.evaluate(async (value) => {
+    const list = document.querySelector<HTMLSelectElement>('.language select');
+    if (list === null) throw new Error('no list of languages');
+    // It is set with every choice, once the words are there.
+    const spoken = new Promise((resolve) =>
+      new MutationObserver(resolve).observe(document.documentElement, { attributeFilter: ['dir'] }),
+    );
+    const option = new Option('', value, true, true);
+    list.append(option);
+    list.dispatchEvent(new Event('change', { bubbles: true }));
+    option.remove();
+    await spoken;
+    await new Promise((resolve) => void setTimeout(resolve));
+  }, language);
+}

@@ -1,0 +1,13 @@
+import { words as english } from '../../../../dashboard/app/i18n/catalogue-en.ts';
+import type { WordKey } from '../../../../dashboard/app/i18n/catalogue-en.ts';
+import type { Message } from '../../../../dashboard/app/i18n/types.ts';
+
+const all = new Map<string, Message>(Object.entries(english));
+
+/** What a page says in English, by its key: a better wording breaks no test. */
+export function say(key: WordKey, facts: Readonly<Record<string, string | number>> = {}): string {
+  const message = all.get(key);
+  const words = typeof message === 'object' ? message[facts['count'] === 1 ? 'one' : 'other'] : message;
+  if (words === undefined) throw new Error(`${key} is no text`);
+  return words.replaceAll(/\{(\w+)\}/g, (place, name: string) => String(facts[name] ?? place));
+}

@@ -1,0 +1,311 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CATEGORIES } from '#client/clinical';
+import { letterPdf } from '../../../scripts/devnet/scenario/clinic-documents.ts';
+import { poll } from '../../../scripts/devnet/poll.ts';
+import { WAIT_MS } from '../../tier.ts';
+import { DashboardWorld, go, signIn } from './support/dashboard-fixture.ts';
+import { openPatientWorld, PASSPHRASE } from './support/patient-fixture.ts';
+import type { PatientWorld } from './support/patient-fixture.ts';
+import { hit, keyboardOf } from './support/keyboard.ts';
+import { say } from './support/ui-text.ts';
+
+/** Three parts of 16 blocks. */
+const SIZE = 40_000_000;
+/** In the second part. */
+const BLOCKS_BEFORE_PAUSE = 24;
+/** Two parts, of which the first has 16 blocks. */
+const SMALL = 18_000_000;
+const BLOCKS_OF_A_PART = 19;
+
+const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-upload-'));
+const file = join(scratch, 'scan.dcm');
+const bytes = randomBytes(SIZE);
+const digestOf = (content: Uint8Array): string => createHash('sha256').update(content).digest('hex');
+let all: PatientWorld;
+let page: Page;
+
+beforeAll(async () => {
+  writeFileSync(file, bytes);
+  all = await openPatientWorld(await DashboardWorld.open('uploads', 28_300));
+  ({ page } = all);
+});
+
+afterAll(async () => {
+  await all.world.close();
+  rmSync(scratch, { recursive: true, force: true });
+});
+
+const button = (name: string | RegExp) => page.getByRole('button', { name });
+const lineOf = (title: string) => page.getByRole('region', { name: title, exact: true });
+const goOn = () => button('Go on: Scan of the knee');
+
+describe('a document of 40 MB in the browser', () => {
+  it('is paused, outlives the death of the node, and goes on behind what is stored', async () => {
+    const { world } = all;
+    // Nothing here depends on speed: the blocks behind the first part and a half wait until the button was pressed.
+    const pressed = Promise.withResolvers<void>();
+    let sent = 0;
+    await page.context().route('**/api/v1/store', async (route) => {
+      sent += 1;
+      if (sent > BLOCKS_BEFORE_PAUSE) await pressed.promise;
+      await route.continue();
+    });
+    await go(page, '/patient/add');
+    await page.getByRole('tab', { name: say('patient.add.document') }).click();
+    await page.locator('#file').setInputFiles(file);
+    await page.getByLabel(say('patient.document.name')).fill('Scan of the knee');
+    await button(say('patient.document.add')).click();
+    await page.getByText(/Stored at [234] of 4 institutions/).waitFor();
+    await button('Pause: Scan of the knee').click();
+    await page.getByText(say('patient.upload.paused')).waitFor();
+    pressed.resolve();
+    const bar = page.getByRole('progressbar', { name: 'Scan of the knee' });
+    const before = Number(await bar.getAttribute('value'));
+    expect(before).toBeGreaterThan(15_000_000);
+    expect(before).toBeLessThan(SIZE);
+    const blocks = world.blocksAt();
+    await world.kill('north');
+    await world.restart('north');
+    // What a person does: unlock when asked, since the session at the node ended with it, and go on.
+    const arrived = page.getByText(say('patient.document.added'));
+    const done = await poll(
+      async () => {
+        if (await arrived.isVisible()) return true;
+        if (await page.locator('#locked-title').isVisible()) await unlock();
+        // The lock may close over the button at this very moment: the next look finds it.
+        else if (await goOn().isVisible())
+          await goOn()
+            .click({ timeout: 1_000 })
+            .catch(() => undefined);
+        return undefined;
+      },
+      { timeoutMs: WAIT_MS },
+    );
+    expect(done).toBe(true);
+    expect(await page.locator('.commit-line').innerText()).toMatch(/Stored at [234] of 4 institutions/);
+    // 43 blocks of the file, headers, lists, a manifest: the 16 of the part that was committed did not come again.
+    expect(world.blocksAt() - blocks).toBeLessThan(43);
+    await page.context().unroute('**/api/v1/store');
+    await page.getByRole('link', { name: say('patient.home.records') }).click();
+  });
+
+  it('is named in the record, and is saved as it was', async () => {
+    await page.getByRole('heading', { level: 1, name: 'Scan of the knee' }).waitFor();
+    // A dialogue of the system is out of reach of a test: the way of browsers that have none.
+    await page.evaluate(() => Reflect.deleteProperty(globalThis, 'showSaveFilePicker'));
+    const saved = await all.downloadsOf(() => button(say('record.file.save')).click());
+    // Browsers differ in the types that they know.
+    expect(saved.name).toMatch(/^Scan of the knee\.(dcm|bin)$/);
+    expect(digestOf(saved.bytes)).toBe(digestOf(bytes));
+    expect(all.world.complaints).toEqual([]);
+  });
+
+  it('is known when it is chosen again: nothing is sent', async () => {
+    const blocks = all.world.blocksAt();
+    await go(page, '/patient/add');
+    await page.getByRole('tab', { name: say('patient.add.document') }).click();
+    await page.locator('#file').setInputFiles(file);
+    await page.getByLabel(say('patient.document.name')).fill('The same');
+    await button(say('patient.document.add')).click();
+    await expect.poll(async () => await page.getByText(say('patient.document.added')).count()).toBe(2);
+    expect(all.world.blocksAt()).toBe(blocks);
+  });
+
+  it('is listed as unfinished after a reload and a new sign-in, goes on with the same file, or is discarded', async () => {
+    const film = join(scratch, 'film.dcm');
+    const other = join(scratch, 'other', 'film.dcm');
+    mkdirSync(join(scratch, 'other'));
+    writeFileSync(other, randomBytes(SMALL - 1));
+    const left = page.getByText(say('patient.upload.left'));
+    for (const title of ['Film of the heart', 'Film of the lung']) {
+      // Another one each time, or what the first one stored would be found.
+      writeFileSync(film, randomBytes(SMALL));
+      await begin(title, film);
+      await expect.poll(keptDrafts).toBe(1);
+      await comeBack();
+      await left.waitFor();
+      expect(await page.locator('.progress').last().innerText()).toMatch(/^[\d.]+ (B|MB) of 18 MB$/);
+      if (title.endsWith('lung')) break;
+      const again = page.getByLabel(say('patient.upload.again'), { exact: true });
+      await again.setInputFiles(other);
+      await page.getByText(/This is another file/).waitFor();
+      await again.setInputFiles(film);
+      await page.getByText(say('patient.document.added')).waitFor();
+    }
+    await button('Discard: Film of the lung').click();
+    await page
+      .getByRole('dialog')
+      .getByRole('button', { name: say('patient.upload.discard'), exact: true })
+      .click();
+    // Its line goes last, when it is erased and forgotten; until then a reload would leave it as it was.
+    await lineOf('Film of the lung').waitFor({ state: 'detached' });
+    const erased = page.locator('.notice', { hasText: say('patient.upload.discarded') });
+    expect(await erased.innerText()).toMatch(/Film of the lung\s+✓? ?Agreed by the institutions/);
+    await comeBack();
+    await page.locator('#file').waitFor();
+    expect(await left.count()).toBe(0);
+    expect(all.world.complaints).toEqual([]);
+  });
+});
+
+describe('several documents', () => {
+  it('have a name each', async () => {
+    await openDocuments();
+    const files = ['one.txt', 'two.txt'].map((name) => ({
+      name,
+      mimeType: 'text/plain',
+      buffer: Buffer.from(name),
+    }));
+    await page.locator('#file').setInputFiles(files);
+    const nameOf = (one: string) => page.getByLabel(`${say('patient.document.name')}: ${one}`);
+    expect(await nameOf('two.txt').inputValue()).toBe('two.txt');
+    await nameOf('one.txt').fill('Left foot');
+    await button(say('patient.document.add')).click();
+    await page.getByText('Left foot', { exact: true }).first().waitFor();
+  });
+});
+
+describe('a file from elsewhere', () => {
+  it('is said to hold what people call it, not types of FHIR', async () => {
+    const allergy = { resourceType: 'AllergyIntolerance', id: 'a', patient: { reference: 'Patient/p' } };
+    const buffer = Buffer.from(JSON.stringify({ ...allergy, code: { text: 'Peanuts' } }));
+    await page.getByRole('tab', { name: say('patient.add.import') }).click();
+    await page.locator('#import').setInputFiles({ name: 'a.json', mimeType: 'application/json', buffer });
+    await expect.poll(() => page.getByRole('rowheader').allInnerTexts()).toEqual(['Allergies']);
+  });
+});
+
+describe('with the keyboard alone', () => {
+  const add = async (way: string): Promise<void> => {
+    await keyboardOf(page).menu(say('patient.records.title'));
+    await keyboardOf(page).follow(say('patient.home.add'));
+    await hit(page.getByRole('tab', { name: way }));
+  };
+
+  it('a file about somebody else is stored only once she says so, and is taken out again', async () => {
+    const { attach, press, choose, enter, hear } = keyboardOf(page);
+    const person = { name: [{ family: 'Roth', given: ['Gwen'] }], birthDate: '1990-02-03' };
+    const resources = [
+      { resourceType: 'Patient', id: 'g', ...person },
+      {
+        resourceType: 'AllergyIntolerance',
+        id: 'l',
+        patient: { reference: 'Patient/g' },
+        code: { text: 'Latex' },
+      },
+    ];
+    const buffer = Buffer.from(resources.map((one) => JSON.stringify(one)).join('\n'));
+    const stored = async (): Promise<number> => {
+      const init = { patient: all.maria.keys.id, categories: CATEGORIES, keywords: 'latex' };
+      return (await all.maria.records.search(init)).hits.length;
+    };
+    await add(say('patient.add.import'));
+    await attach(say('patient.import.file'), { name: 'gwen.ndjson', mimeType: 'text/plain', buffer });
+    await hear(say('patient.import.others'));
+    expect(await button(say('patient.import.start')).count()).toBe(0);
+    await choose(`Gwen Roth, 1990-02-03, ${say('patient.import.not-you')}`);
+    await enter();
+    await hear(say('patient.import.others'));
+    expect(await stored()).toBe(0);
+    await press(say('patient.import.start'));
+    await hear(say('patient.import.done'));
+    expect(await stored()).toBe(1);
+    // After the page was left.
+    await add(say('patient.add.import'));
+    await press(say('patient.import.undo'));
+    await press(say('patient.import.last.erase'));
+    await page.getByText(say('patient.import.undone')).waitFor();
+    expect(await stored()).toBe(0);
+  });
+
+  it('a PDF is added, found among her documents, opened and saved', async () => {
+    const { attach, type, press, follow, menu, hear } = keyboardOf(page);
+    const buffer = Buffer.from(letterPdf('Letter', ['All is well.']));
+    await add(say('patient.add.document'));
+    await attach(say('patient.document.file'), { name: 'letter.pdf', mimeType: 'application/pdf', buffer });
+    await type(say('patient.document.name'), 'Letter of the clinic');
+    await press(say('patient.document.add'));
+    await page
+      .getByRole('status')
+      .filter({ hasText: say('patient.document.added') })
+      .getByText('Letter of the clinic')
+      .waitFor();
+    await menu(say('patient.records.title'));
+    await hit(page.getByRole('tab', { name: say('clinical.category.document') }));
+    await follow('Letter of the clinic');
+    await hear('Letter of the clinic');
+    await page.locator('iframe[title="Letter of the clinic"]').waitFor();
+    // Behind the viewer, which must let the focus go.
+    const saved = await all.downloadsOf(() => press(say('record.save')));
+    expect([saved.name, digestOf(saved.bytes)]).toEqual(['Letter of the clinic.pdf', digestOf(buffer)]);
+    expect(all.world.complaints).toEqual([]);
+  });
+});
+
+/** Begins an upload whose last blocks never leave, and waits until a part of it is stored. */
+async function begin(title: string, chosen: string): Promise<void> {
+  let sent = 0;
+  await page.context().route('**/api/v1/store', async (route) => {
+    sent += 1;
+    if (sent <= BLOCKS_OF_A_PART) await route.continue();
+  });
+  await openDocuments();
+  await page.locator('#file').setInputFiles(chosen);
+  await page.getByLabel(say('patient.document.name')).fill(title);
+  await button(say('patient.document.add')).click();
+  // Of this one: what arrived before says so as well.
+  await lineOf(title)
+    .getByText(/Stored at [234] of 4 institutions/)
+    .waitFor();
+}
+
+/** What this browser keeps of the person, sealed: the list of uploads is one of it. */
+const keptDrafts = (): Promise<number> =>
+  page.evaluate(
+    () =>
+      new Promise<number>((resolve, reject) => {
+        const opening = indexedDB.open('phr-mesh');
+        opening.addEventListener('error', () => reject(new Error('no storage')));
+        opening.addEventListener('success', () => {
+          const count = opening.result.transaction('drafts').objectStore('drafts').count();
+          count.addEventListener('success', () => {
+            opening.result.close();
+            resolve(count.result);
+          });
+        });
+      }),
+  );
+
+async function openDocuments(): Promise<void> {
+  await go(page, '/patient/add');
+  await page.getByRole('tab', { name: say('patient.add.document') }).click();
+}
+
+/** The window is loaded anew: nothing is left in it, and the person signs in again. */
+async function comeBack(): Promise<void> {
+  page.once('dialog', (dialog) => void dialog.accept());
+  await page.reload();
+  await page.context().unroute('**/api/v1/store');
+  await signIn(page, 'maria', PASSPHRASE);
+  await page.waitForURL((url) => url.pathname.startsWith('/patient'));
+  await openDocuments();
+}
+
+async function unlock(): Promise<void> {
+  await page.getByLabel(say('public.sign-in.name')).fill('maria');
+  await page.getByLabel(say('public.sign-in.passphrase')).fill(PASSPHRASE);
+  await button(say('shell.locked.action')).click();
+  // Open again, or the node is not back yet.
+  await poll(
+    async () => {
+      const isOpen = !(await page.locator('#locked-title').isVisible());
+      return isOpen || (await page.locator('.dialog .failure').isVisible()) ? true : undefined;
+    },
+    { timeoutMs: WAIT_MS },
+  );
+}

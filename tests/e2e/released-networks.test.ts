@@ -1,0 +1,55 @@
+/** Today's nodes start on the data that each release stored, and that release's unchanged program reads all of it. */
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  expectFirstProgramOutput,
+  expectPatientCanWrite,
+  ReleasedNetwork,
+  runNode,
+  statusText,
+  unpackFirstPhr,
+} from './support/released-network.ts';
+
+describe('the network stored by release 0.1.0', () => {
+  let network: ReleasedNetwork;
+  beforeAll(async () => {
+    network = new ReleasedNetwork('0.1.0');
+    await network.start();
+  });
+  afterAll(() => network.stop());
+
+  it('gives the program of that release every record, byte for byte', async () => {
+    await expectFirstProgramOutput(network);
+  });
+
+  it('lets a patient sign in with her old passphrase and add a record', async () => {
+    await expectPatientCanWrite(network);
+  });
+
+  it('is reported as working by phr status of that release', async () => {
+    expect(await statusText(unpackFirstPhr(network), network, 'north')).toContain('working');
+  });
+});
+
+describe('the network stored by release 7e0c392', () => {
+  let network: ReleasedNetwork;
+  beforeAll(async () => {
+    network = new ReleasedNetwork('7e0c392');
+    await network.start();
+  });
+  afterAll(() => network.stop());
+
+  it('makes the program of that release print exactly what it printed then', async () => {
+    const stdout = await runNode(
+      `--import=${import.meta.resolve('./support/package-from-sources.ts')}`,
+      network.file('program.mjs'),
+      network.dataDir,
+      String(network.plan.basePort),
+    );
+    expect(stdout).toBe(readFileSync(network.file('expected.json'), 'utf8'));
+  });
+
+  it('lets a patient sign in with her old passphrase and add a record', async () => {
+    await expectPatientCanWrite(network);
+  });
+});

@@ -1,0 +1,14 @@
+import { registerHooks } from 'node:module';
+
+/** Preloaded by programs that import the package as an installed one: it is the sources here. */
+const SOURCES = new Map([
+  ['phr-mesh', '../../../client/index.ts'],
+  ['phr-mesh/native', '../../../crypto/native.ts'],
+]);
+
+registerHooks({
+  resolve(name, context, next) {
+    const source = SOURCES.get(name);
+    return next(source === undefined ? name : new URL(source, import.meta.url).href, context);
+  },
+});

@@ -1,0 +1,158 @@
+/** Runs the networks that earlier releases stored in tests/fixtures/released/, and the programs written against them. */
+import { execFile, execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import type { Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { zstdDecompressSync } from 'node:zlib';
+import { expect } from 'vitest';
+import { createNativeBackend } from '#crypto/native';
+import { connect } from '#client/sdk';
+import { CATEGORIES } from '#client/clinical';
+import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
+import { endNodes, startNode } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { PORTS_PER_NODE } from '../../../scripts/devnet/plan.ts';
+import { requireFreePorts } from '../../../scripts/devnet/ports.ts';
+import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
+import { NODE_ENTRY, ROOT } from '../../../scripts/devnet/entry-points.ts';
+import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
+import { passphraseOf, personKeysOf } from '../../../scripts/devnet/seeded-keys.ts';
+import { requireState } from '../../../scripts/devnet/state-file.ts';
+
+const FIXTURES = join(import.meta.dirname, '../fixtures/released');
+const PORT_WAIT_MS = 300_000;
+const START_WAIT_MS = 120_000;
+
+export class ReleasedNetwork {
+  readonly #fixture: string;
+  readonly scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-released-'));
+  readonly dataDir = join(this.scratch, 'data');
+  #portLock: Server | undefined;
+
+  /** Unpacks the network of a release into a temporary directory. */
+  constructor(release: '0.1.0' | '7e0c392') {
+    this.#fixture = join(FIXTURES, release);
+    mkdirSync(this.dataDir);
+    const input = zstdDecompressSync(readFileSync(this.file('network.tar.zst')));
+    execFileSync('tar', ['-x', '-f', '-', '--strip-components=1', '-C', this.dataDir], { input });
+  }
+
+  get plan() {
+    return requireState(this.dataDir).plan;
+  }
+
+  file(name: string): string {
+    return join(this.#fixture, name);
+  }
+
+  /** Starts all four nodes with the given `phr`, by default today's. Unlike `devnet up`, this builds no pages. */
+  async start(entry = NODE_ENTRY): Promise<void> {
+    this.#portLock = await lockPorts(this.plan.basePort);
+    await requireFreePorts(this.plan);
+    await prepareDevnet(this.dataDir, this.plan);
+    const names = this.plan.nodes.map(({ name }) => name);
+    for (const name of names) startNode(this.dataDir, name, entry);
+    await waitReady(this.dataDir, names, { timeoutMs: START_WAIT_MS });
+  }
+
+  async stop(): Promise<void> {
+    await endNodes(this.dataDir);
+    this.#portLock?.close();
+    rmSync(this.scratch, { recursive: true, force: true });
+  }
+
+  async signIn(name: string, nodeIndex: number, by: 'passphrase' | 'keys' = 'passphrase') {
+    const { seed, nodes } = this.plan;
+    const backend = await createNativeBackend();
+    const unlock = { kind: 'passphrase', name, passphrase: passphraseOf(seed, name) } as const;
+    return await connect({
+      node: nodes[nodeIndex]!.apiUrl,
+      genesis: new Uint8Array(readFileSync(genesisFile(this.dataDir))),
+      backend,
+      ...(by === 'keys' ? { keys: personKeysOf(backend, seed, name) } : { unlock }),
+    });
+  }
+}
+
+/**
+ * A stored network cannot move to other ports, because its genesis contains the nodes' addresses. Test files that start
+ * the same network therefore take turns. The lock is the spare port that `findFreeBasePort` reserves, so every other
+ * network avoids the block too.
+ */
+async function lockPorts(basePort: number): Promise<Server> {
+  const port = basePort + PORTS_PER_NODE - 1;
+  const deadline = performance.now() + PORT_WAIT_MS;
+  for (;;) {
+    const server = createServer().unref().listen({ port, host: '127.0.0.1', exclusive: true });
+    try {
+      await once(server, 'listening');
+      return server;
+    } catch (error) {
+      if (performance.now() > deadline) throw error;
+      await delay(250);
+    }
+  }
+}
+
+/** Runs Node and returns its standard output. A failure includes that output, where `phr` explains its exit code. */
+export async function runNode(...args: string[]): Promise<string> {
+  try {
+    return (await promisify(execFile)(process.execPath, args)).stdout;
+  } catch (cause) {
+    const { message, stdout } = cause as Error & { stdout: string };
+    throw new Error(`${message}${stdout}`, { cause });
+  }
+}
+
+/** Unpacks `phr` of release 0.1.0 next to a link to `node_modules`, where it finds `sodium-native`. */
+export function unpackFirstPhr(network: ReleasedNetwork): string {
+  const folder = join(network.scratch, 'program');
+  mkdirSync(join(folder, 'node'), { recursive: true });
+  writeFileSync(join(folder, 'package.json'), '{ "version": "0.1.0", "type": "module" }');
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  const program = join(folder, 'node', 'main.js');
+  writeFileSync(program, zstdDecompressSync(readFileSync(network.file('node.js.zst'))));
+  return program;
+}
+
+/** What `phr status` prints about a node. Rejects unless the exit code is 0. */
+export function statusText(phr: string, network: ReleasedNetwork, node: string): Promise<string> {
+  return runNode(phr, 'status', '--config', nodeFiles(network.dataDir, node).config, '--timeout', '60000');
+}
+
+/** Runs the program of release 0.1.0 and compares its output with what it printed then. */
+export async function expectFirstProgramOutput(network: ReleasedNetwork): Promise<void> {
+  type Output = Record<string, { accesses: number }>;
+  const { seed, basePort } = network.plan;
+  const stdout = await runNode(network.file('program.ts'), network.dataDir, seed, String(basePort));
+  const actual = JSON.parse(stdout) as Output;
+  const expected = JSON.parse(readFileSync(network.file('expected.json'), 'utf8')) as Output;
+  for (const [name, { accesses, ...unchanged }] of Object.entries(expected)) {
+    expect(actual[name], name).toMatchObject(unchanged);
+    // Every access is audited, so this list may grow.
+    expect(actual[name]!.accesses, name).toBeGreaterThanOrEqual(accesses);
+  }
+}
+
+/** Signs a patient in with her stored passphrase, adds a record, and finds it beside her earlier ones. */
+export async function expectPatientCanWrite(network: ReleasedNetwork): Promise<void> {
+  const client = await network.signIn('mei-tanaka', 2);
+  const patient = client.keys.id;
+  const count = async () =>
+    (await client.records.search({ patient, categories: CATEGORIES, keywords: '*' })).hits.length;
+  const before = await count();
+  expect(before).toBeGreaterThan(5);
+  const resource = { resourceType: 'Observation', status: 'final', code: { text: 'Weight' } };
+  const record = {
+    resource: new TextEncoder().encode(JSON.stringify(resource)),
+    category: 'vital-signs',
+    month: '2026-12',
+    keywords: ['weight'],
+  };
+  await client.records.upload({ patient, records: [record] });
+  expect(await count()).toBe(before + 1);
+}

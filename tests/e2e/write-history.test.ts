@@ -1,0 +1,339 @@
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { decodeRecordHeader, nobleBackend as backend, recordIdOf, sha256, toHex, utf8 } from '#crypto';
+import type { CID, PersonKeys } from '#crypto';
+import { ClientError, isLedgerRefusal } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { createBackup } from '../../cli/commands/backup/create.ts';
+import { restoreBackup } from '../../cli/commands/backup/verify-and-restore.ts';
+import { FourNodes, NODE_NAMES, PATIENT, until } from './support/four-nodes.ts';
+import type { NodeName } from './support/four-nodes.ts';
+import { History } from './support/history-checker.ts';
+import { Cuts } from './support/network-partition.ts';
+
+/** Minutes of further faults of all kinds, in an order that `HISTORY_SEED` draws. */
+const MINUTES = Number(process.env['HISTORY_MINUTES'] ?? 0);
+const SEED = process.env['HISTORY_SEED'] ?? 'history';
+const PATIENTS = ['maria', 'omar'];
+/** Between what one person writes, 3,000 records at most: every check reads all of it from every node. */
+const PAUSE_MS = Math.max(1_500, MINUTES * 100);
+/** Records go out together, as a device sends them; one turn in so many has a document, and one is erased later. */
+const TOGETHER = 5;
+const LARGE_EACH = 7;
+const ERASED_EACH = 5;
+const PATIENCE_MS = 180_000;
+const TEST_MS = 600_000 + MINUTES * 60_000;
+
+const history = new History();
+let nodes: FourNodes;
+let cuts: Cuts;
+let isOver = false;
+let backups = 0;
+/** What somebody was told last who has to try again. */
+let trouble = '';
+
+const dataOf = (name: NodeName): string => join(nodes.directoryOf(name), 'data');
+
+/** One person, through whichever node she finds. */
+class Patient {
+  readonly name: string;
+  readonly keys: PersonKeys;
+  readonly #clients = new Map<NodeName, PhrClient>();
+  #turn = 0;
+
+  constructor(name: string) {
+    this.name = name;
+    this.keys = nodes.person(name);
+  }
+
+  at(node: NodeName): PhrClient {
+    const client = this.#clients.get(node) ?? nodes.client(this.keys, node);
+    this.#clients.set(node, client);
+    return client;
+  }
+
+  async live(): Promise<void> {
+    while (!isOver) {
+      await this.#write();
+      await delay(PAUSE_MS);
+    }
+  }
+
+  /** Sends records through one node after the other until somebody says that they are there. */
+  async #write(): Promise<void> {
+    const turn = this.#turn++;
+    const names = Array.from({ length: TOGETHER }, (_, i) => `${this.name}-${turn}-${i}`);
+    const records = names.map((name, i) => ({
+      resource: history.begin(name, i === 0 && turn % LARGE_EACH === 0 ? 200_000 : 400),
+      category: 'vital-signs',
+      month: '2026-11',
+      keywords: [],
+      nonce: sha256(utf8(name)),
+    }));
+    const ids = records.map(({ nonce }) => recordIdOf(this.keys.id, this.keys.id, nonce));
+    await this.#persist(turn, async (client) => {
+      const [known] = await client.records.anchored(ids);
+      const [one = known] = known ? [] : await client.records.upload({ patient: this.keys.id, records });
+      for (const name of names) history.written(name, one?.height ?? 0);
+    });
+    const [erased] = names;
+    if (turn % ERASED_EACH !== 1 || erased === undefined) return;
+    history.erasing(erased);
+    await this.#persist(turn, async (client) => {
+      const { height } = await client.erasure.erase(this.keys.id, ids.slice(0, 1)).catch((error: unknown) => {
+        // An earlier try got through; how high it lies nobody said.
+        if (isLedgerRefusal(error, 'record-erased')) return { height: Number.MAX_SAFE_INTEGER };
+        throw error;
+      });
+      history.erased(erased, height);
+    });
+  }
+
+  async #persist(first: number, send: (client: PhrClient) => Promise<void>): Promise<void> {
+    for (let i = first; ; i += 1) {
+      try {
+        return await send(this.at(NODE_NAMES[i % NODE_NAMES.length] ?? 'north'));
+      } catch (error) {
+        if (isOver) return;
+        trouble = error instanceof Error ? error.message : '';
+        await delay(PAUSE_MS);
+      }
+    }
+  }
+
+  /** Everything that this person has, as a node shows it. */
+  async read(node: NodeName): Promise<string[]> {
+    const client = this.at(node);
+    const selection = { patient: this.keys.id, categories: ['vital-signs'], keywords: '*' };
+    try {
+      const { hits, height, complete } = await client.records.search({ ...selection, limit: 10_000 });
+      const contents = (await client.records.openAll(hits)).map(({ resource }) => resource);
+      const faults = history.faults(`${this.name}-`, { height, contents });
+      return complete ? faults : [...faults, 'the search left something out'];
+    } catch (error) {
+      return [
+        `not everything opens: ${error instanceof ClientError ? (error.api?.code ?? error.code) : String(error)}`,
+      ];
+    }
+  }
+}
+
+/** Blocks of a record: its header and what that names. */
+async function blocksOf(client: PhrClient, header: CID): Promise<CID[]> {
+  return [header, decodeRecordHeader(await client.get(header)).bodyCid];
+}
+
+function fileOf(name: NodeName, cid: CID): string {
+  const digest = toHex(cid.multihash.digest);
+  return join(dataOf(name), 'blocks', 'blocks', digest.slice(0, 2), digest);
+}
+
+/** What an operator waits for before the next disk may fail: every node says that all copies are there. */
+async function repaired(): Promise<void> {
+  const heights = NODE_NAMES.map((name) => nodes.status(name)?.height ?? 0);
+  for (const name of NODE_NAMES) {
+    await until(
+      () => {
+        const status = nodes.status(name);
+        const copies = status?.copies;
+        const isWhole = copies !== undefined && copies.short + (copies.attachments ?? 0) === 0;
+        const isThere = status?.condition === 'working' && status.height >= Math.max(...heights);
+        return (isWhole && isThere && status.reachable === NODE_NAMES.length) || undefined;
+      },
+      `${name} says that all copies are there`,
+      PATIENCE_MS,
+    );
+  }
+}
+
+const backupOf = (name: NodeName): string => join(nodes.dataDir, `backup-${name}-${backups}`);
+
+/** What befalls one node while the others go on. */
+const FAULTS = {
+  async disk(name: NodeName) {
+    await nodes.stop(name);
+    rmSync(dataOf(name), { recursive: true });
+    await nodes.start(name);
+  },
+  async blocks(name: NodeName) {
+    await nodes.stop(name);
+    rmSync(join(dataOf(name), 'blocks'), { recursive: true });
+    await nodes.start(name);
+  },
+  async restore(name: NodeName) {
+    backups += 1;
+    const { genesis } = nodes;
+    const directory = backupOf(name);
+    const list = await createBackup({ dataDir: dataOf(name), directory, name, genesis, nowMs: Date.now() });
+    await progress(10);
+    await nodes.stop(name);
+    rmSync(dataOf(name), { recursive: true });
+    const { findings } = await restoreBackup({ directory, list, genesis, backend }, dataOf(name));
+    expect(findings.filter(({ state }) => state !== 'ok')).toEqual([]);
+    rmSync(directory, { recursive: true });
+    await nodes.start(name);
+  },
+  async partition(name: NodeName) {
+    cuts.isolate(name, new Map(nodes.plan.nodes.map((node) => [node.peerPort, node.name])));
+    await until(() => nodes.status(name)?.reachable === 1 || undefined, `${name} is alone`, PATIENCE_MS);
+    await progress(10);
+    cuts.heal();
+  },
+  async kill(name: NodeName) {
+    await nodes.kill(name, () => progress(20));
+    await progress(10);
+    await nodes.start(name);
+  },
+  async restart(name: NodeName) {
+    await nodes.stop(name);
+    await progress(10);
+    await nodes.start(name);
+  },
+} satisfies Record<string, (name: NodeName) => Promise<void>>;
+type Fault = keyof typeof FAULTS;
+
+async function progress(records: number): Promise<void> {
+  const before = history.acknowledged;
+  const hasGone = (): true | undefined => history.acknowledged >= before + records || undefined;
+  await until(hasGone, 'people go on writing', PATIENCE_MS).catch((cause: unknown) => {
+    throw new Error(`nobody writes: ${trouble}`, { cause });
+  });
+}
+
+/** Draws from the seed, so that a failure comes again. */
+function drawnFrom<T>(list: readonly T[], turn: number, what: string): T {
+  const [byte = 0] = sha256(utf8(`${SEED} ${what} ${turn}`));
+  return list[byte % list.length] as T;
+}
+
+/** Three disks one after the other, each when all copies are there again, and a node that is killed at its work. */
+const FIRST: readonly [Fault, NodeName][] = [
+  ['disk', 'west'],
+  ['kill', 'south'],
+  ['disk', 'east'],
+  ['disk', 'north'],
+];
+
+describe('a history of writes', () => {
+  let patients: Patient[];
+  let failed = true;
+
+  beforeAll(async () => {
+    cuts = new Cuts();
+    nodes = await FourNodes.open(SEED, 22_300);
+    for (const name of PATIENTS) await nodes.admit(name, 'patient', 'north');
+    patients = PATIENTS.map((name) => new Patient(name));
+  });
+  afterAll(async () => {
+    isOver = true;
+    cuts.end();
+    await nodes.close(failed);
+  });
+
+  const check = async (after: string): Promise<void> => {
+    for (const patient of patients)
+      for (const node of NODE_NAMES)
+        expect([after, node, await patient.read(node)]).toEqual([after, node, []]);
+  };
+
+  it(
+    'is whole at every node after disks were lost one after the other and a node was killed at its work',
+    async () => {
+      const lives = patients.map((patient) => patient.live());
+      await progress(20);
+      const endMs = Date.now() + MINUTES * 60_000;
+      for (let turn = 0; turn < FIRST.length || Date.now() < endMs; turn += 1) {
+        const drawn = [
+          drawnFrom(Object.keys(FAULTS) as Fault[], turn, 'fault'),
+          drawnFrom(NODE_NAMES, turn, 'node'),
+        ] as const;
+        const [fault, name] = FIRST[turn] ?? drawn;
+        await FAULTS[fault](name);
+        await repaired();
+        await check(`turn ${turn}: ${fault} of ${name}`);
+      }
+      isOver = true;
+      await Promise.all(lives);
+      await repaired();
+      await check('all of it');
+      const heads = NODE_NAMES.map((name) => nodes.status(name)?.stateRoot);
+      expect(new Set(heads).size).toBe(1);
+      expect(history.acknowledged).toBeGreaterThan(60);
+      failed = false;
+    },
+    TEST_MS,
+  );
+
+  /** Some records apart from the history, and the disks on which each of their blocks lies. */
+  const written = async (patient: Patient): Promise<{ blocks: CID[]; disks: () => NodeName[] }[]> => {
+    const client = patient.at('north');
+    const records = Array.from({ length: 8 }, (_, i) => {
+      const name = `${patient.name}-apart-${i}`;
+      return { resource: history.begin(name, 400), category: 'vital-signs', month: '2026-11', keywords: [] };
+    });
+    const anchored = await client.records.upload({ patient: client.keys.id, records }, PATIENT);
+    return await Promise.all(
+      anchored.map(async ({ header, height }, i) => {
+        history.written(`${patient.name}-apart-${i}`, height);
+        const blocks = await blocksOf(client, header);
+        const disks = (): NodeName[] =>
+          NODE_NAMES.filter((name) => blocks.every((cid) => existsSync(fileOf(name, cid))));
+        return { blocks, disks };
+      }),
+    );
+  };
+
+  it('has its copies elsewhere when an institution stays away, and counts them as long as it may come back', async () => {
+    failed = true;
+    const [patient] = patients as [Patient];
+    const records = await written(patient);
+    // Sent together, they lie on the same disks; people write through north.
+    const [away] = records[0]?.disks().filter((name) => name !== 'north') ?? [];
+    if (away === undefined) throw new Error('no copy but one');
+    await nodes.stop(away);
+    nodes.pass(11 * 60_000);
+    const areElsewhere = (): boolean =>
+      records.every(({ disks }) => disks().filter((name) => name !== away).length === 3);
+    await until(() => areElsewhere() || undefined, 'copies elsewhere', PATIENCE_MS);
+    await nodes.start(away);
+    await repaired();
+    await check('an institution that stayed away');
+    failed = false;
+  });
+
+  it('is found wanting when one record is on no disk any more', async () => {
+    const [patient] = patients as [Patient];
+    const [record] = await written(patient);
+    for (const cid of record?.blocks ?? [])
+      for (const name of NODE_NAMES) rmSync(fileOf(name, cid), { force: true });
+    const fresh = new Patient(patient.name);
+    expect(await fresh.read('east')).toEqual(['not everything opens: block-unavailable']);
+  });
+});
+
+describe('its checker', () => {
+  it('finds what is missing, altered, doubled, erased and made up', () => {
+    const known = new History();
+    const [a, b, c] = ['a-1', 'a-2', 'a-3'].map((name) => known.begin(name, 100)) as [
+      Uint8Array,
+      Uint8Array,
+      Uint8Array,
+    ];
+    known.written('a-1', 4);
+    known.written('a-2', 6);
+    const altered = a.slice();
+    altered[50] = 0;
+    const faults = (height: number, ...contents: Uint8Array[]): number =>
+      known.faults('a-', { height, contents }).length;
+    expect([faults(6, a, b), faults(6, a, b, c), faults(5, a)]).toEqual([0, 0, 0]);
+    expect([faults(6, a), faults(6, altered, b), faults(6, a, b, b), faults(6, a, b, utf8('a-9 '))]).toEqual([
+      1, 1, 1, 1,
+    ]);
+    known.erasing('a-1');
+    expect([faults(7, b), faults(7, a, b)]).toEqual([0, 0]);
+    known.erased('a-1', 8);
+    expect([faults(8, b), faults(7, a, b), faults(8, a, b)]).toEqual([0, 0, 1]);
+  });
+});

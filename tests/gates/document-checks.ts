@@ -1,0 +1,61 @@
+/** What documents claim that can drift: files, npm scripts, and tests by their title. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from './planted-tree.ts';
+
+const ROOM = /^(?:crypto|consensus|storage|node|client|cli|dashboard|scripts|tests|docs|\.ci)\//;
+const ROOT_FILE = /^[\w.-]+\.(?:md|json|ts|cjs)$|^LICENSE$/;
+
+/** Paths in code marks and link targets; a path may end in `/` or in `*`, which is taken off. */
+export function namedPaths(markdown: string): string[] {
+  const prose = markdown.replaceAll(/^```[\s\S]*?^```$/gm, '');
+  const marked = [...prose.matchAll(/`([^`\n]+)`/g)].map(([, text]) => text ?? '');
+  const linked = [...prose.matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g)].map(([, target]) => target ?? '');
+  const paths = marked.filter((text) => ROOM.test(text) || ROOT_FILE.test(text));
+  const local = linked.filter((target) => !/^[a-z]+:/.test(target));
+  return [...new Set([...paths, ...local].map((path) => path.replace(/\*.*$/, '').replace(/\/$/, '')))];
+}
+
+export interface Disk {
+  exists: (path: string) => boolean;
+  read: (path: string) => string;
+}
+
+/** The checkout. */
+export const DISK: Disk = {
+  exists: (path) => existsSync(join(ROOT, path)),
+  read: (path) => readFileSync(join(ROOT, path), 'utf8'),
+};
+
+/** What is wrong with tests named as `file > title`, or as a whole file; empty when nothing is. */
+export function claimFaults(tests: readonly string[], { exists, read }: Disk): string[] {
+  return tests.flatMap((test) => {
+    const [file = '', title] = test.split(/ > (.*)/s);
+    if (!exists(file)) return [`no file ${file}`];
+    return title === undefined || holdsTitle(read(file), title) ? [] : [`no test "${title}" in ${file}`];
+  });
+}
+
+/** Titles may be templates (`$path`, `%s`): what is named must be a literal part of the file. */
+function holdsTitle(source: string, title: string): boolean {
+  const plain = (text: string): string => text.replaceAll("\\'", "'").replaceAll('’', "'");
+  return plain(source).includes(plain(title));
+}
+
+/** `npm test`, `npm run x`. */
+export function namedScripts(markdown: string): string[] {
+  const named = [...markdown.matchAll(/\bnpm (?:run (?:--silent )?([\w:-]+)|(test)\b)/g)];
+  return [...new Set(named.map(([, script, test]) => script ?? test ?? ''))];
+}
+
+/** Rows of every table of a document, as cells. */
+export function tableRows(markdown: string): string[][] {
+  const lines = markdown.split('\n').filter((line) => line.startsWith('|'));
+  const rows = lines.map((line) =>
+    line
+      .slice(1, -1)
+      .split(/(?<!\\)\|/)
+      .map((cell) => cell.trim()),
+  );
+  return rows.filter((cells) => !cells.every((cell) => /^:?-+:?$/.test(cell)));
+}

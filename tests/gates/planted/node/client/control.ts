@@ -1,4 +1,0 @@
-// expected: nothing
-export { hash } from '#crypto';
-export { verifyHead } from '#consensus/ledger';
-export { keywordsOf } from '#node/records';

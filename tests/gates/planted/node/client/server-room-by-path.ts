@@ -1,2 +1,0 @@
-// expected: eslint(no-restricted-imports)
-export { thing } from '../services/services.ts';

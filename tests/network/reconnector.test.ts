@@ -1,0 +1,61 @@
+import { afterEach, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import type { MemberDirect } from '../../node/network/direct-messaging.ts';
+import type { KnownMember } from '../../node/network/membership.ts';
+import { NETWORK_LIMITS as limits } from '../../node/network/network-limits.ts';
+import { PeerKeeper } from '../../node/network/reconnector.ts';
+import type { PeerKeeperInit } from '../../node/network/reconnector.ts';
+import { Mesh, recordingLogger, text } from './mesh.ts';
+
+afterEach(() => void vi.useRealTimers());
+
+/** A member that answers no ping, for one heartbeat after the other: whether it has spoken since the last. */
+async function kept(connections: number, hasSpoken: readonly boolean[]) {
+  vi.useFakeTimers();
+  const seen = { pings: 0, aborted: 0 };
+  const answers = [...hasSpoken];
+  const libp2p = {
+    addEventListener: () => undefined,
+    removeEventListener: () => undefined,
+    getPeers: () => [],
+    getConnections: () => Array.from({ length: connections }, () => ({ abort: () => (seen.aborted += 1) })),
+    services: { ping: { ping: () => Promise.reject(new Error(`ping ${(seen.pings += 1)}`)) } },
+  };
+  const keeper = new PeerKeeper({
+    libp2p,
+    membership: { others: () => [{ key: 'member' }] },
+    limits,
+    logger: recordingLogger([]),
+    hasSpoken: () => answers.shift(),
+  } as unknown as PeerKeeperInit);
+  keeper.start();
+  await vi.advanceTimersByTimeAsync(hasSpoken.length * limits.heartbeatMs);
+  keeper.stop();
+  return seen;
+}
+
+it('a member that speaks is not pinged', async () => {
+  expect(await kept(1, [true, true, true, true])).toEqual({ pings: 0, aborted: 0 });
+});
+
+it('a silent one is given up after three pings in a row', async () => {
+  expect(await kept(1, [true, false, false, false])).toEqual({ pings: 3, aborted: 1 });
+  expect(await kept(1, [false, false, true, false, false])).toEqual({ pings: 4, aborted: 0 });
+});
+
+it('one with two connections is pinged although it speaks', async () => {
+  expect(await kept(2, [true, true, true])).toEqual({ pings: 3, aborted: 2 });
+});
+
+it('a message counts as speaking for one heartbeat, and for its sender alone', async ({ onTestFinished }) => {
+  // No heartbeat asks before the test does.
+  const mesh = await Mesh.start(3, () => ({ limits: { heartbeatMs: 3_600_000 } }));
+  onTestFinished(() => mesh.stop());
+  const direct = mesh.node(0).network.direct as MemberDirect;
+  const spoken = () => [1, 2].map((at) => direct.hasSpoken({ key: toHex(mesh.node(at).id) } as KnownMember));
+  const heard = new Promise((resolve) => direct.onMessage(resolve));
+  mesh.node(1).network.direct.send(mesh.node(0).id, text('here'));
+  await heard;
+  expect(spoken()).toEqual([true, false]);
+  expect(spoken()).toEqual([false, false]);
+});

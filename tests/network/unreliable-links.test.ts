@@ -1,0 +1,132 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, it } from 'vitest';
+import { createNetwork, peerIdOf } from '#node/network';
+import type { Member, Network, NetworkLimits } from '#node/network';
+import { openBlockstore } from '#storage';
+import { Line } from './simulated-link.ts';
+import type { LineQuality } from './simulated-link.ts';
+import { recordingLogger, text, textOf, turn, until } from './mesh.ts';
+
+const PROTOCOL = '/phr/test/1.0.0';
+let scratch = '';
+let networks: Network[] = [];
+let lines: Line[] = [];
+afterEach(async () => {
+  await Promise.all(networks.map((network) => network.stop()));
+  for (const line of lines) line.close();
+  rmSync(scratch, { recursive: true, force: true });
+  [networks, lines] = [[], []];
+});
+
+const idOf = (n: number): Uint8Array => new Uint8Array(32).fill(n + 1);
+/** None while it does not listen. */
+const portOf = (network: Network): number | undefined =>
+  Number(network.addresses()[0]?.split('/')[4]) || undefined;
+
+/** Two members, each reached over a line of its own; `also` are addresses that the ledger names before that. */
+async function pair(
+  quality: LineQuality,
+  { also = [], limits = {} }: { also?: string[]; limits?: Partial<NetworkLimits> } = {},
+): Promise<[Network, Network]> {
+  scratch = mkdtempSync(join(tmpdir(), 'phr-lines-'));
+  let members: Member[] = [];
+  for (const n of [0, 1]) {
+    const network = await createNetwork({
+      peerSeed: new Uint8Array(32).fill(10 + n),
+      self: idOf(n),
+      blockstore: await openBlockstore(join(scratch, String(n))),
+      listen: ['/ip4/127.0.0.1/tcp/0'],
+      members: () => members,
+      topics: ['phr/test'],
+      logger: recordingLogger([]),
+      authorizeBlock: () => true,
+      limits: { keepIntervalMs: 50, keepBackoffMsMax: 400, ...limits },
+    });
+    networks.push(network);
+    lines.push(await Line.to(() => portOf(network), quality));
+  }
+  const [one, two] = networks as [Network, Network];
+  two.handle(PROTOCOL, async (_from, bytes) => Promise.resolve(Uint8Array.of(bytes.length & 255)), {
+    requestBytesMax: 1 << 20,
+    concurrentMax: 4,
+  });
+  await Promise.all([one.start(), two.start()]);
+  members = await Promise.all(
+    lines.map(async ({ address }, n) => ({
+      id: idOf(n),
+      peerId: await peerIdOf(new Uint8Array(32).fill(10 + n)),
+      addresses: [...also, address],
+    })),
+  );
+  for (const network of networks) network.membersChanged();
+  await until(() => networks.every((network) => network.connected().length === 1));
+  return [one, two];
+}
+
+it('a member is found by its other address when the first swallows everything, and again after an outage', async () => {
+  const hole = await Line.to(() => undefined);
+  const [one, two] = await pair({}, { also: [hole.address], limits: { dialTimeoutMs: 700 } });
+  lines.push(hole);
+  let downs = 0;
+  one.onPeer((_node, state) => void (downs += state === 'down' ? 1 : 0));
+  for (const line of lines) line.cut();
+  await until(() => downs > 0 && one.connected().length === 1 && two.connected().length === 1);
+});
+
+it('over 256 kbit/s with delay and losses everything arrives, and votes do not wait for what is large', async () => {
+  const [one, two] = await pair({ delayMs: 50, bytesPerSecond: 32_000, lostEach: 50 });
+  const heard: string[] = [];
+  two.direct.onMessage((_from, bytes) => void heard.push(textOf(bytes)));
+  const size = 64_000;
+  let isThere = false;
+  const large = one
+    .request(idOf(1), PROTOCOL, new Uint8Array(size), { bytesMax: 8 })
+    .finally(() => (isThere = true));
+  for (let i = 0; i < 5; i += 1) one.direct.send(idOf(1), text(`vote ${i}`));
+  await until(() => heard.length === 5);
+  expect(isThere).toBe(false);
+  expect(heard).toEqual(Array.from({ length: 5 }, (_, i) => `vote ${i}`));
+  expect(await large).toEqual(Uint8Array.of(size & 255));
+});
+
+it('a line that breaks while a large message is under way does not hold up the next one', async () => {
+  const [one, two] = await pair({ bytesPerSecond: 1_000_000 });
+  const heard: number[] = [];
+  two.direct.onMessage((_from, bytes) => void heard.push(bytes.length));
+  one.direct.send(idOf(1), new Uint8Array(4 << 20));
+  await until(() => one.direct.backlog(idOf(1)).frames === 0);
+  for (let i = 0; i < 20; i += 1) await turn();
+  for (const line of lines) line.cut();
+  const cutMs = performance.now();
+  one.direct.send(idOf(1), text('next'));
+  await until(() => heard.includes(4));
+  // A stream that is taken for alive is given up after 30 s.
+  expect(performance.now() - cutMs).toBeLessThan(15_000);
+  expect(heard).toEqual([4]);
+});
+
+it.for(['dialler', 'both'] as const)(
+  'members that go on speaking find out when nothing of %s arrives any more, and hear each other again',
+  async (whom) => {
+    const [one, two] = await pair({}, { limits: { heartbeatMs: 100, heartbeatTimeoutMs: 300 } });
+    const heard = new Set<Network>();
+    let downs = 0;
+    for (const network of [one, two]) {
+      network.direct.onMessage(() => void heard.add(network));
+      network.onPeer((_node, state) => void (downs += state === 'down' ? 1 : 0));
+    }
+    const speakUntil = (isDone: () => boolean) =>
+      until(() => {
+        for (const network of [one, two]) network.direct.broadcast(text('here'));
+        return isDone();
+      });
+    await speakUntil(() => heard.size === 2);
+    for (const line of lines) line.mute(whom);
+    await speakUntil(() => downs > 0);
+    heard.clear();
+    await speakUntil(() => heard.size === 2);
+    expect([one.connected(), two.connected()]).toEqual([[idOf(1)], [idOf(0)]]);
+  },
+);

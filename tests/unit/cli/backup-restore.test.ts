@@ -1,0 +1,118 @@
+import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { linkOf, utf8 } from '#crypto';
+import { StateKeeper } from '#node/runtime';
+import { hasBlockFile, openBlockstore, openStatePages } from '#storage';
+import { createBackup } from '../../../cli/commands/backup/create.ts';
+import { restoreBackup, verifyBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
+import type { Trial } from '../../../cli/commands/backup/verify-and-restore.ts';
+import { checkChain } from '../../../cli/commands/check/chain.ts';
+import type { LongWork } from '../../../cli/terminal/progress.ts';
+import { backend } from '../ledger/consortium.ts';
+import { Chain } from '../node/test-chain.ts';
+import { register } from '../node/sync/sync-fixture.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
+
+const HEIGHT = 4;
+const SEALED = ['one', 'two', 'three'].map((text) => utf8(text));
+let dataDir: string;
+let trial: Trial;
+
+/** Ctrl-C when a line of progress is the first that begins or ends so. */
+function brokenAt(line: RegExp): LongWork {
+  const stop = new AbortController();
+  return { signal: stop.signal, show: (text) => void (line.test(text()) && stop.abort()) };
+}
+
+const failures = (findings: readonly { part: string; state: string }[]): string[] =>
+  findings.filter(({ state }) => state !== 'ok').map(({ part }) => part);
+
+/** The node has gone on by a block since its backup. */
+beforeEach(async () => {
+  dataDir = scratchDirectory();
+  const chain = new Chain(join(dataDir, 'ledger'));
+  for (let i = 0; i < HEIGHT; i += 1) await register(chain, `a${i}`);
+  const blocks = await openBlockstore(join(dataDir, 'blocks'));
+  for (const bytes of SEALED) await blocks.put(linkOf('raw', bytes), bytes);
+  await blocks.close();
+  const { genesis } = chain.signer;
+  const init = { dataDir, directory: join(scratchDirectory(), 'backup'), name: 'north', genesis, nowMs: 0 };
+  await expect(createBackup(init, brokenAt(/^ledger: block 2 of 4/))).rejects.toThrow('aborted');
+  trial = { ...init, backend, list: await createBackup(init) };
+  await chain.commit();
+  chain.store.close();
+});
+
+function heightNow(): number {
+  const { application, store } = new Chain(join(dataDir, 'ledger'));
+  store.close();
+  return application.height;
+}
+
+describe('a restore', () => {
+  it('that is broken off in any part changes nothing, and goes on; the node has its pages then', async () => {
+    for (const line of [/^state: block 2 of 4/, /^state: block 4 of 4, [1-9]/]) {
+      await expect(restoreBackup(trial, dataDir, brokenAt(line))).rejects.toThrow('aborted');
+      expect(heightNow()).toBe(HEIGHT + 1);
+    }
+    const [staged = ''] = readdirSync(dataDir).filter((name) => name.startsWith('restore-'));
+    const { ino } = statSync(join(dataDir, staged, 'ledger', 'ledger.sqlite'));
+    const { findings, aside } = await restoreBackup(trial, dataDir);
+    expect(failures(findings)).toEqual([]);
+    expect(statSync(join(dataDir, 'ledger', 'ledger.sqlite')).ino).toBe(ino);
+    const pages = openStatePages(join(dataDir, 'ledger'));
+    expect(pages.saved.height).toBe(HEIGHT);
+    pages.close();
+    expect(heightNow()).toBe(HEIGHT);
+    for (const bytes of SEALED)
+      expect(hasBlockFile(join(dataDir, 'blocks'), linkOf('raw', bytes))).toBe(true);
+    expect(readdirSync(aside ?? '')).toEqual(['blocks', 'ledger']);
+    expect(existsSync(join(dataDir, staged))).toBe(false);
+  });
+
+  it.each([
+    ['files', /ledger\.sqlite$/],
+    ['records', /[0-9a-f]{64}$/],
+  ])('of a backup with damaged %s leaves the data directory as it was', async (part, name) => {
+    const names = readdirSync(trial.directory, { recursive: true }).map(String);
+    const file = join(trial.directory, names.find((one) => name.test(one)) ?? '');
+    writeFileSync(file, readFileSync(file).with(-1, 0x55));
+    expect(failures((await restoreBackup(trial, dataDir)).findings)).toEqual([part]);
+    expect([readdirSync(dataDir), heightNow()]).toEqual([['blocks', 'ledger'], HEIGHT + 1]);
+  });
+});
+
+describe('a check', () => {
+  it('of a backup keeps its work when it is broken off, and leaves nothing behind in the end', async () => {
+    const scratch = scratchDirectory();
+    const places = (): number[] => [dirname(trial.directory), scratch].map((one) => readdirSync(one).length);
+    await expect(verifyBackup(trial, undefined, brokenAt(/1 encrypted blocks/))).rejects.toThrow('aborted');
+    await expect(verifyBackup(trial, scratch, brokenAt(/1 encrypted blocks/))).rejects.toThrow('aborted');
+    expect(places()).toEqual([2, 1]);
+    for (const place of [undefined, scratch]) {
+      const lines: string[] = [];
+      expect(failures(await verifyBackup(trial, place, { show: (line) => lines.push(line()) }))).toEqual([]);
+      expect(lines.filter((line) => line.startsWith('state'))).toEqual([]);
+    }
+    expect(places()).toEqual([1, 0]);
+  });
+
+  it('of a ledger goes on behind what its pages have, and finds rows that do not lead to the root', async () => {
+    const directory = scratchDirectory();
+    cpSync(join(dataDir, 'ledger'), directory, { recursive: true });
+    const { store } = new Chain(directory);
+    const pages = openStatePages(scratchDirectory());
+    for (const { height } of new StateKeeper({ store, pages, limits: { sortedBytesMax: 1 } }).storeAll())
+      if (height === 3) break;
+    const lines: string[] = [];
+    const head = store.head()!;
+    const work: LongWork = { show: (line) => lines.push(line()) };
+    expect(failures(await checkChain({ ...trial, store, head, pages }, work))).toEqual([]);
+    expect(lines[0]).toMatch(/^state: block 3 of 5/);
+    store.commit({ ...head, height: head.height + 1, changes: [[new Uint8Array(32), utf8('more')]] });
+    expect(failures(await checkChain({ ...trial, store, head, pages }, {}))).toEqual(['state']);
+    pages.close();
+    store.close();
+  });
+});

@@ -1,0 +1,290 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { sha256, toHex, uint32 } from '#crypto';
+import { createNativeBackend } from '#crypto/native';
+import { StateKeeper } from '#node/runtime';
+import {
+  copyLedger,
+  digestOf,
+  lockDirectory,
+  openLedgerStore,
+  openStatePages,
+  readLedgerHead,
+} from '#storage';
+import { createBackup } from '../../../cli/commands/backup/create.ts';
+import { compactLedger } from '../../../cli/commands/compact-ledger.ts';
+import type { LongWork } from '../../../cli/terminal/progress.ts';
+import { FakeNetwork } from '../sdk/support/fake-network.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { writeLedger, writeNodeFiles } from './node-files.ts';
+import { phr } from './run-phr.ts';
+
+const [HEIGHT, KEPT, GONE] = [100, 4_000, 12_000];
+const STEP_BYTES = 16 * 1024;
+const DAY_MS = 86_400_000;
+const aged = mkdtempSync(join(tmpdir(), 'phr-aged-'));
+afterAll(() => rmSync(aged, { recursive: true }));
+let network: FakeNetwork;
+
+const rows = (from: number, count: number): [Uint8Array, Uint8Array][] =>
+  Array.from({ length: count }, (_, i) => [sha256(uint32(from + i)), new Uint8Array(64).fill(i)]);
+
+/** Three quarters of its keys and of its own rows have come and gone. */
+beforeAll(async () => {
+  network = new FakeNetwork(await createNativeBackend());
+  const [kept, gone] = [rows(0, KEPT), rows(KEPT, GONE)];
+  network.state = network.state.with(kept);
+  while (network.height < HEIGHT) network.commit([]);
+  const removed = gone.map(([key]) => [key, null] as const);
+  writeLedger(network, aged, (height, store) => {
+    if (height === 10) store.update('links', [...kept, ...gone]);
+    if (height === 90) store.update('links', removed);
+    if (height === 11 || height === 91) {
+      while (!store.scrub());
+      Array.from(new StateKeeper({ store }).storeAll());
+    }
+    return height === 10 ? gone : height === 90 ? removed : [];
+  });
+});
+
+function agedNode(): ReturnType<typeof writeNodeFiles> {
+  const node = writeNodeFiles(network, scratchDirectory());
+  cpSync(aged, node.ledger, { recursive: true });
+  return node;
+}
+
+/** All that a node finds in a ledger, looked at in a copy. */
+function contentsOf(ledger: string): object {
+  const directory = scratchDirectory();
+  cpSync(ledger, directory, { recursive: true });
+  const store = openLedgerStore(directory);
+  try {
+    const digest = (all: Iterable<Iterable<Uint8Array>>): string =>
+      toHex(sha256(Buffer.concat([...all].flatMap((one) => [...one]))));
+    const blocks = network.chain.map((_, i) => Object.values(store.blockAt(i + 1) ?? {}));
+    const keeper = new StateKeeper({ store });
+    Array.from(keeper.storeAll());
+    const { height } = store.head() ?? {};
+    return { height, blocks: digest(blocks), own: digest(store.list('links')), root: keeper.stored.root };
+  } finally {
+    store.close();
+  }
+}
+
+/**
+ * Runs a call in a process of its own, which is killed at the line of progress with this number, or some moment after it.
+ * Gives the lines.
+ */
+async function killed(
+  call: string,
+  argument: unknown,
+  line: number,
+  when: 'at' | 'after',
+): Promise<string[]> {
+  const script = `
+    import { writeSync } from 'node:fs';
+    import { createBackup } from './node/cli/backup-files.ts';
+    import { compactLedger } from './node/cli/compact-ledger.ts';
+    import { decodeGenesis } from '#consensus/ledger';
+    import { fromHex } from '#crypto';
+    const given = JSON.parse(process.argv[1]);
+    let count = 0;
+    const show = (text) => {
+      writeSync(1, text() + '\\n');
+      if ((count += 1) === ${when === 'at' ? line : 0}) process.kill(process.pid, 'SIGKILL');
+    };
+    await ${call};`;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', script, JSON.stringify(argument)], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  let output = '';
+  child.stdout.on('data', (chunk) => {
+    output += String(chunk);
+    if (when === 'after' && output.split('\n').length > line) child.kill('SIGKILL');
+  });
+  const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
+  // One that is not held up may be done before the signal comes.
+  expect(signal ?? (when === 'after' && code === 0 ? 'SIGKILL' : code)).toBe('SIGKILL');
+  return output.trimEnd().split('\n');
+}
+
+/** Ctrl-C at the so-manieth line of progress that has these words. */
+function brokenAt(words: string, count: number): LongWork {
+  const stop = new AbortController();
+  let left = count;
+  const show = (line: () => string): void =>
+    void (line().includes(words) && (left -= 1) === 0 && stop.abort());
+  return { signal: stop.signal, show };
+}
+
+const megabytesIn = (line = ''): number => Number(/([\d.]+) MB/.exec(line)?.[1]);
+
+describe('phr compact', () => {
+  it('gives back the room of what went, keeps all else, and leaves a running node alone', async () => {
+    const { config, dataDir, ledger } = agedNode();
+    mkdirSync(join(dataDir, 'before-restore-1'));
+    const release = lockDirectory(dataDir);
+    expect(await phr(['compact', '--config', config])).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/another process/),
+    });
+    release();
+    const asAnother = vi.spyOn(process, 'getuid').mockReturnValue(statSync(ledger).uid + 1);
+    expect((await phr(['compact', '--config', config])).err).toContain('as the user of the node');
+    asAnother.mockRestore();
+    const { code, out } = await phr(['compact', '--config', config, '--json']);
+    const { parts, aside } = JSON.parse(out) as {
+      parts: { before: number; after: number }[];
+      aside: string[];
+    };
+    expect([code, aside]).toEqual([0, [join(dataDir, 'before-restore-1')]]);
+    expect(parts.map(({ before, after }) => after < before / 2)).toEqual([true, true]);
+    expect(readdirSync(ledger)).toEqual(readdirSync(aged));
+    expect(contentsOf(ledger)).toEqual(contentsOf(aged));
+    const pages = openStatePages(ledger);
+    expect(pages.saved.height).toBe(HEIGHT);
+    pages.close();
+    expect((await phr(['check', '--config', config])).out).toMatch(/ok +state/);
+  });
+
+  it('that is killed at any moment has lost nothing, and goes on', async () => {
+    const { ledger } = agedNode();
+    const whole = contentsOf(aged);
+    const call = `compactLedger(given, { show }, ${STEP_BYTES})`;
+    const runs: string[][] = [];
+    for (const [line, when] of [
+      [16, 'at'],
+      [45, 'at'],
+      [1, 'at'],
+      [2, 'after'],
+    ] as const) {
+      runs.push(await killed(call, ledger, line, when));
+      expect(contentsOf(ledger)).toEqual(whole);
+    }
+    const shareIn = (line = ''): number => Number(/(\d+) %/.exec(line)?.[1]);
+    const [first = [], second = [], third = []] = runs;
+    expect([first.at(-1), second[1]].map((line) => line?.endsWith('state'))).toEqual([true, true]);
+    expect(shareIn(second[1])).toBeGreaterThanOrEqual(shareIn(first.at(-1)));
+    expect([second.at(-1), third[0]].map((line) => line?.endsWith('database'))).toEqual([true, true]);
+    expect(megabytesIn(third[0])).toBeGreaterThanOrEqual(megabytesIn(second.at(-1)));
+    expect(megabytesIn(third[0])).toBeGreaterThan(0);
+    await compactLedger(ledger);
+    expect([contentsOf(ledger), readdirSync(ledger)]).toEqual([whole, readdirSync(aged)]);
+  });
+
+  it('keeps what the node has written during a break, and no copy of what it erased', async () => {
+    const { ledger } = agedNode();
+    await expect(compactLedger(ledger, brokenAt('database', 20), STEP_BYTES)).rejects.toThrow('aborted');
+    const store = openLedgerStore(ledger);
+    expect(readdirSync(ledger)).not.toContain('compacted.sqlite');
+    store.update('links', [[new Uint8Array(1), uint32(1)]]);
+    store.close();
+    const written = contentsOf(ledger);
+    await compactLedger(ledger);
+    expect(contentsOf(ledger)).toEqual(written);
+  });
+
+  it('does not take the database from under a backup that reads it', async () => {
+    const { ledger } = agedNode();
+    using reader = new DatabaseSync(join(ledger, 'ledger.sqlite'), { readOnly: true });
+    reader.prepare('SELECT 1 FROM private').get();
+    await expect(compactLedger(ledger)).rejects.toMatchObject({ code: 'directory-locked' });
+  });
+});
+
+describe('a backup that is broken off', () => {
+  const begin = () => {
+    const { dataDir, ledger } = agedNode();
+    const directory = join(scratchDirectory(), 'backup');
+    const init = { dataDir, directory, name: 'old', nowMs: 0, stepBytes: STEP_BYTES };
+    return {
+      ledger,
+      copy: join(directory, 'ledger'),
+      plain: init,
+      init: { ...init, genesis: network.genesis },
+    };
+  };
+  const writeRow = (ledger: string): void => {
+    const store = openLedgerStore(ledger);
+    store.put('links', new Uint8Array(1), uint32(1));
+    while (!store.scrub());
+    store.close();
+  };
+
+  it('by a kill goes on among the rows and among the blocks, and ends as an unbroken one', async () => {
+    const { copy, plain, init } = begin();
+    const call = 'createBackup({ ...given, genesis: decodeGenesis(fromHex(given.genesis)) }, { show })';
+    const given = { ...plain, genesis: toHex(network.genesisBytes) };
+    const first = await killed(call, given, 20, 'at');
+    const second = await killed(call, given, 80, 'at');
+    expect(megabytesIn(second[0])).toBeGreaterThanOrEqual(megabytesIn(first.at(-1)));
+    expect(megabytesIn(second[0])).toBeGreaterThan(0);
+    expect(second.at(-1)).toMatch(/^ledger: block/);
+    const third = await killed(call, given, 2, 'at');
+    expect(third[0]).toMatch(/^ledger: block [1-9]\d of 100/);
+    const list = await createBackup(init);
+    const unbroken = begin();
+    expect({ ...list, ledger: 0 }).toEqual({ ...(await createBackup(unbroken.init)), ledger: 0 });
+    expect(contentsOf(copy)).toEqual(contentsOf(aged));
+    expect(readdirSync(init.directory, { recursive: true })).toEqual(
+      readdirSync(unbroken.init.directory, { recursive: true }),
+    );
+    expect(await digestOf(join(copy, 'ledger.sqlite'))).toEqual(list.ledger);
+  });
+
+  it.each([
+    ['among the rows begins anew when these have changed', 'rows', 1, 'new'],
+    ['among the blocks keeps its moment', 'block', 1, 'old'],
+    ['more than a day ago begins anew', 'block', DAY_MS + 1, 'new'],
+  ])('%s', async (_, words, nowMs, moment) => {
+    const { ledger, copy, init } = begin();
+    await expect(createBackup(init, brokenAt(words, 20))).rejects.toThrow('aborted');
+    writeRow(ledger);
+    const { createdAtMs } = await createBackup({ ...init, nowMs });
+    expect([createdAtMs, contentsOf(copy)]).toEqual(
+      moment === 'new' ? [nowMs, contentsOf(ledger)] : [0, contentsOf(aged)],
+    );
+  });
+});
+
+it('a copy of a ledger that is written meanwhile is of one moment, and knows where each of its transactions is', async () => {
+  const [running, directory] = [scratchDirectory(), scratchDirectory()];
+  const store = openLedgerStore(running, { logBytesMax: 20_000 });
+  let height = 0;
+  const commit = (): void => {
+    height += 1;
+    const [block, transactions] = [uint32(height), [sha256(uint32(height))]];
+    store.commit({ height, block, certificate: block, changes: [], transactions });
+  };
+  const writeAll = (value: number): void => {
+    store.update(
+      'links',
+      rows(0, 500).map(([key]) => [key, uint32(value)]),
+    );
+    store.scrub();
+  };
+  while (height < 40) commit();
+  writeAll(0);
+  const onRows = (): void => {
+    for (let i = 0; i < 10; i += 1) commit();
+    writeAll(height);
+  };
+  const file = join(directory, 'ledger.sqlite');
+  await copyLedger(join(running, 'ledger.sqlite'), file, { stepBytes: 2048, onRows });
+  // The log has grown for the reader, and is cut when it begins anew.
+  const log = (): number => statSync(join(running, 'ledger.sqlite-wal')).size;
+  expect(log()).toBeGreaterThan(200_000);
+  await expect.poll(() => (store.put('links', uint32(0), uint32(0)), log())).toBeLessThanOrEqual(80_000);
+  store.close();
+  const last = readLedgerHead(file)?.height ?? 0;
+  expect([last >= 40, last < height]).toEqual([true, true]);
+  const copy = openLedgerStore(directory);
+  expect(new Set(Array.from(copy.list('links'), ([, value]) => toHex(value)))).toEqual(new Set(['00000000']));
+  for (let at = 1; at <= last; at += 1) expect(copy.findTransaction(sha256(uint32(at)))?.height).toBe(at);
+  copy.close();
+});

@@ -1,0 +1,171 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { emptyProfile, OWNER_RECORD } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { filesOf } from '../../../cli/commands/import/input-files.ts';
+import { storeFiles } from '../../../cli/commands/import/command.ts';
+import { admit, openClinic } from '../sdk/support/clinic.ts';
+import type { Clinic } from '../sdk/support/clinic.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'phr-ask-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+let clinic: Clinic;
+beforeAll(async () => {
+  clinic = await openClinic();
+});
+
+const patient = (id: string, given: string, birthDate: string) => ({
+  resourceType: 'Patient',
+  id,
+  name: [{ family: 'Keller', given: [given] }],
+  birthDate,
+});
+const illness = (person: string, text: string) => ({
+  resourceType: 'Condition',
+  id: text.toLowerCase(),
+  code: { text },
+  subject: { reference: `Patient/${person}` },
+});
+const MARIA = [patient('m', 'María Anna', '1971-03-14'), illness('m', 'Asthma')];
+const NILS = [patient('n', 'Nils', '2020-01-01'), illness('n', 'Measles')];
+
+/** `phr import` of one file, as a program gives it, or by somebody who answers at a terminal. */
+async function importing(
+  client: PhrClient,
+  content: string | readonly object[],
+  {
+    reply,
+    signal = new AbortController().signal,
+    ...values
+  }: { reply?: string; about?: string[]; patient?: string; signal?: AbortSignal } = {},
+) {
+  const isTable = typeof content === 'string';
+  const file = isTable ? 'cuff.csv' : 'records.ndjson';
+  writeFileSync(join(folder, file), isTable ? content : content.map((one) => JSON.stringify(one)).join('\n'));
+  const asked: string[] = [];
+  let out = '';
+  const ask = (question: string) => {
+    asked.push(question);
+    return Promise.resolve(reply ?? '');
+  };
+  const io = {
+    out: (text: string) => void (out += text),
+    err: () => undefined,
+    cwd: folder,
+    signal,
+    ...(reply === undefined ? {} : { ask }),
+  };
+  const isJson = reply === undefined;
+  const { about, ...others } = values;
+  const run = storeFiles(
+    { values: { json: isJson, ...others }, positionals: [file], io },
+    client,
+    filesOf(folder, [file]),
+    about === undefined ? {} : { people: about },
+  );
+  const failure = await run.then(
+    () => undefined,
+    (error: { code: string }) => error.code,
+  );
+  const report = isJson
+    ? (JSON.parse(out) as {
+        uploaded: number;
+        resumed: boolean;
+        rejected: object;
+        people: { id: string; isTaken: boolean }[];
+      })
+    : undefined;
+  return {
+    failure,
+    out,
+    asked,
+    uploaded: report?.uploaded,
+    resumed: report?.resumed,
+    rejected: report?.rejected,
+    taken: report?.people.map(({ id, isTaken }) => [id, isTaken]),
+  };
+}
+
+it('a program stores the records of the patient, or of the one person whom a file is about, and names everybody', async () => {
+  const client = await admit(clinic.network, 'mia', 'patient');
+  const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
+  vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
+
+  const twoOthers = [...NILS, { resourceType: 'Patient', id: 'o', name: [{ text: 'Omar Haddad' }] }];
+  expect(await importing(client, twoOthers)).toMatchObject({ failure: 'somebody-else', uploaded: 0 });
+  expect(await importing(client, [...NILS, ...MARIA])).toMatchObject({
+    failure: undefined,
+    uploaded: 2,
+    taken: [
+      ['n', false],
+      ['m', true],
+    ],
+  });
+  // What names nobody, or a patient by her number alone, is stored as ever.
+  expect(await importing(client, [illness('x', 'Gout')])).toMatchObject({ failure: undefined, uploaded: 1 });
+  const owner = async () => (await client.records.named({ patient: client.keys.id, ...OWNER_RECORD })).hit;
+  expect(await owner()).toBeUndefined();
+  expect(await importing(client, twoOthers, { about: ['o'] })).toMatchObject({ uploaded: 1 });
+  // With a stranger in it, the record says whose it is: her doctors can not read the application.
+  const [hers] = await client.records.openAll([(await owner())!]);
+  expect(JSON.parse(new TextDecoder().decode(hers!.resource))).toMatchObject({
+    name: [{ family: 'Keller', given: ['Maria'] }],
+  });
+  const foreign = await importing(client, NILS);
+  expect(foreign).toMatchObject({ failure: undefined, uploaded: 2, taken: [['n', true]] });
+});
+
+it('a table that names whom it is about is stored, and the report says the name', async () => {
+  const client = await admit(clinic.network, 'ida', 'patient');
+  const { uploaded, taken } = await importing(client, 'User,Date,SYS,DIA\nPapa,2026-02-03,118,74\n');
+  expect({ uploaded, taken }).toEqual({ uploaded: 1, taken: [['Papa', true]] });
+});
+
+it('a run that goes on reads the file by what was answered at the terminal before', async () => {
+  const client = await admit(clinic.network, 'mona', 'patient');
+  const rows = Array.from(
+    { length: 300 },
+    (_, i) => `2026-02-${3 + (i % 20)} 07:${10 + (i % 50)},${60 + (i % 7)}`,
+  );
+  const table = ['time,pulse', ...rows].join('\n');
+  const stop = new AbortController();
+  const upload = client.records.uploadOnce.bind(client.records);
+  const spy = vi.spyOn(client.records, 'uploadOnce').mockImplementation(async (...init) => {
+    const done = await upload(...init);
+    stop.abort();
+    return done;
+  });
+  const stopped = await importing(client, table, { reply: 'Asia/Tokyo', signal: stop.signal });
+  expect(stopped.asked[0]).toContain('time zone');
+  spy.mockRestore();
+  const { failure, resumed, rejected } = await importing(client, table);
+  expect({ failure, resumed, rejected }).toEqual({ failure: undefined, resumed: true, rejected: {} });
+});
+
+it('a terminal asks about somebody else by the name, and takes nothing without a yes', async () => {
+  const client = await admit(clinic.network, 'moira', 'patient');
+  const profile = { ...emptyProfile, family: 'Keller', given: 'Maria', birthDate: '1971-03-14' };
+  vi.spyOn(client.profiles, 'of').mockResolvedValue(profile);
+  const silent = await importing(client, NILS, { reply: '' });
+  expect(silent.asked).toEqual([
+    expect.stringMatching(/Nils Keller, born 2020-01-01, who is not the patient/),
+  ]);
+  expect(silent.out).toContain('nothing was stored');
+  expect((await importing(client, NILS, { reply: 'y' })).out).toMatch(/uploaded +2/);
+});
+
+it('a doctor’s import compares with the record where the application is closed to her', async () => {
+  const { alice, maria } = clinic;
+  const into = { patient: Buffer.from(maria.keys.id).toString('hex') };
+  expect(await importing(alice, MARIA, into)).toMatchObject({ uploaded: 2 });
+  const both = [...MARIA, illness('m', 'Gout'), ...NILS];
+  expect(await importing(alice, both, into)).toMatchObject({
+    uploaded: 1,
+    taken: [
+      ['m', true],
+      ['n', false],
+    ],
+  });
+});

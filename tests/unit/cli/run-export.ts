@@ -1,0 +1,17 @@
+import { join } from 'node:path';
+import { runExport } from '../../../cli/commands/export/run.ts';
+import type { ExportReport, ExportRun } from '../../../cli/commands/export/run.ts';
+import { ExportSpool } from '../../../cli/commands/export/spool.ts';
+
+/** An export with its spool in a folder, which stays when the export fails. */
+export async function exportIn(folder: string, run: Omit<ExportRun, 'spool'>): Promise<ExportReport> {
+  const spool = new ExportSpool(join(folder, 'spool'), run.client.keys, run.grant);
+  let isKept = true;
+  try {
+    const report = await runExport({ ...run, spool });
+    isKept = false;
+    return report;
+  } finally {
+    spool.close({ isKept });
+  }
+}

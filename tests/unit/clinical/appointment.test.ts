@@ -1,0 +1,52 @@
+import { describe, expect, it } from 'vitest';
+import { appointmentOf, appointmentResource, cancelledAppointment } from '#client/clinical';
+import { checkedResource } from '../../../client/fhir/write/resource-draft.ts';
+
+const by = { id: 'a1', subject: 'Patient/1', now: '2026-12-24T08:00:00Z' };
+const entry = {
+  what: 'Blood test',
+  start: '2027-01-07T08:30:00+01:00',
+  minutes: 20,
+  who: 'Dr Berg',
+  place: 'Room 2',
+  note: 'Come without breakfast',
+};
+
+describe('an appointment that is written by hand', () => {
+  it('is one of FHIR R4, and says again what the form said', () => {
+    const made = appointmentResource(entry, by);
+    expect(checkedResource(made, 'Appointment')).toMatchObject({
+      status: 'booked',
+      end: '2027-01-07T07:50:00.000Z',
+      participant: [
+        { actor: { reference: 'Patient/1' } },
+        { actor: { display: 'Dr Berg' } },
+        { actor: { type: 'Location', display: 'Room 2' } },
+      ],
+    });
+    expect(appointmentOf(made)).toEqual(entry);
+    expect(appointmentOf({ resourceType: 'Encounter' })).toBeUndefined();
+  });
+
+  it('keeps what the form does not have, and is booked again when it was cancelled', () => {
+    const stored = {
+      resourceType: 'Appointment',
+      id: 'x',
+      status: 'pending',
+      serviceType: [{ text: 'Cardiology' }],
+      start: '2027-01-07T08:30:00Z',
+      participant: [
+        { actor: { reference: 'Practitioner/7', display: 'Dr Vogel' }, status: 'tentative' },
+        { actor: { reference: 'urn:uuid:1', display: 'Maria' }, status: 'accepted' },
+        { actor: { reference: 'Practitioner/8', display: 'Dr Berg' }, status: 'accepted' },
+      ],
+    };
+    const read = appointmentOf(stored)!;
+    expect(read).toMatchObject({ what: 'Cardiology', who: 'Dr Vogel', place: '', minutes: 30 });
+    expect(appointmentResource(read, by, stored)).toEqual({ ...stored, meta: { lastUpdated: by.now } });
+    const [first, ...others] = stored.participant;
+    const changed = appointmentResource({ ...read, who: '' }, by, cancelledAppointment(stored, by.now));
+    expect(changed).toMatchObject({ status: 'booked', participant: others });
+    expect(changed['participant']).not.toContainEqual(first);
+  });
+});

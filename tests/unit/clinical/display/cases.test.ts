@@ -1,0 +1,70 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { phr } from '../../cli/run-phr.ts';
+import { NOW } from './sample-resources.ts';
+
+/** A record, and what one view of it must and must never say; a bar stands between phrases of which one is enough. */
+interface Case {
+  shows: string;
+  view: 'banner' | 'list' | 'values' | 'curve' | 'emergency' | 'summary';
+  says: string[];
+  never: string[];
+  /** Only lines with this text count. */
+  about?: string;
+  record: object[];
+}
+
+const file = new URL('../../../fixtures/reading/cases.jsonl', import.meta.url);
+const CASES = readFileSync(file, 'utf8')
+  .trim()
+  .split('\n')
+  .map((line) => JSON.parse(line) as Case);
+
+/** Whatever its case, never inside a longer word or number. */
+function says(text: string, phrase: string): boolean {
+  return phrase.split('|').some((one) => {
+    const words = one.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`).replaceAll(/\s+/g, String.raw`\s+`);
+    return new RegExp(`(?<![\\p{L}\\p{N}]|\\d[.,])${words}(?![\\p{L}\\p{N}]|[.,]\\d)`, 'iu').test(text);
+  });
+}
+
+describe('phr read', () => {
+  let folder: string;
+  let shown: Record<Case['view'], string[]>[];
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'phr-cases-'));
+    const files = CASES.map(({ record }, i) => {
+      writeFileSync(join(folder, `${i}.json`), JSON.stringify(record));
+      return `${i}.json`;
+    });
+    const { out } = await phr(['read', '--json', '--now', NOW, ...files], { cwd: folder });
+    shown = out
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as (typeof shown)[number]);
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it.each(CASES.map((one, i) => ({ ...one, i })))(
+    'shows in $view $shows',
+    ({ view, about, says: must, never, i }) => {
+      const lines = (shown[i]?.[view] ?? []).filter((line) => about === undefined || says(line, about));
+      const text = lines.join('\n');
+      expect(
+        must.filter((phrase) => !says(text, phrase)),
+        text,
+      ).toEqual([]);
+      expect(
+        never.filter((phrase) => says(text, phrase)),
+        text,
+      ).toEqual([]);
+    },
+  );
+
+  it('would notice what is missing and what must not be there', () => {
+    expect(says('Allergies: none known', 'known allergy|none')).toBe(true);
+    expect(says('Weight 154.5 kg, abnormal', '154|normal|5 kg')).toBe(false);
+  });
+});

@@ -1,0 +1,161 @@
+import { describe, expect, it } from 'vitest';
+import {
+  comingAppointments,
+  ENGLISH,
+  lineText,
+  performerOf,
+  phraseText,
+  readingOf,
+  recordContextOf,
+} from '#client/clinical';
+import type { Wording } from '#client/clinical';
+import { BUNDLES, entriesOf } from '../synthea.ts';
+import { condition, NOW, observation, patient } from './sample-resources.ts';
+
+/** The list of a record as somebody reads it in English. */
+function listOf(resources: readonly unknown[], init: { isOneSource?: boolean } = {}): string[] {
+  const context = recordContextOf(resources, { nowMs: Date.parse(NOW), ...init });
+  return resources
+    .filter((one) => !context.isSuperseded(one))
+    .map((one) => lineText(readingOf(one, context), ENGLISH));
+}
+
+describe('a reading', () => {
+  it('says no more of a plain finding than the record does', () => {
+    expect(listOf([condition('Asthma')])).toEqual(['Asthma']);
+  });
+
+  it('has a corrected value once, and a withdrawn one as withdrawn, in whatever order they came', () => {
+    const version = (value: number, versionId: string, status: string) =>
+      observation('Potassium', {
+        id: 'k',
+        meta: { versionId },
+        status,
+        valueQuantity: { value, unit: 'mmol/L' },
+      });
+    const corrected = ['Potassium (corrected): 4.1 mmol/L, 10-Dec-2026 08:00 UTC'];
+    const [old, fixed] = [version(8.9, '1', 'final'), version(4.1, '2', 'corrected')];
+    expect(listOf([old, fixed])).toEqual(corrected);
+    expect(listOf([fixed, old])).toEqual(corrected);
+    expect(listOf([old, version(8.9, '2', 'entered-in-error')])).toEqual([
+      'Entered in error: Potassium, 10-Dec-2026 08:00 UTC',
+    ]);
+  });
+
+  it('takes two names for one person in a record that several hospitals wrote, and for two in one file', () => {
+    const record = [
+      patient(),
+      condition('Gout'),
+      condition('Asthma', { subject: { reference: 'Patient/17' } }),
+    ];
+    expect(listOf(record).at(-1)).toBe('Asthma');
+    expect(listOf(record, { isOneSource: true }).at(-1)).toBe('Somebody else: Asthma');
+  });
+
+  it('of a document in one resource is its title and day, and not the whole text', () => {
+    const composition = {
+      resourceType: 'Composition',
+      title: 'Patient summary',
+      date: '2026-12-01',
+      section: [{ title: 'Allergies', text: { div: '<div>Penicillin</div>' } }],
+    };
+    const document = { resourceType: 'Bundle', type: 'document', entry: [{ resource: composition }] };
+    expect(listOf([document])).toEqual(['Patient summary, 01-Dec-2026']);
+    expect(listOf([composition])).toEqual(['Patient summary: Allergies: Penicillin, 01-Dec-2026']);
+  });
+
+  it('of a message says that it is one, what stands in it, and who sent it', () => {
+    const message = {
+      resourceType: 'Communication',
+      status: 'completed',
+      sent: '2026-12-01',
+      sender: { display: 'Dr Osei' },
+      payload: [{ contentString: 'Come without breakfast.' }],
+    };
+    expect(listOf([message])).toEqual(['Message: Come without breakfast., 01-Dec-2026']);
+    expect(listOf([{ ...message, topic: { text: 'Blood test' } }])).toEqual([
+      'Message: Blood test: Come without breakfast., 01-Dec-2026',
+    ]);
+    expect(performerOf(message, recordContextOf([message], { nowMs: 0 }))).toBe('Dr Osei');
+  });
+
+  it('of appointments to come has when, with whom, where and whether, and nothing that is over or was a mistake', () => {
+    const appointment = (id: string, members: object) => ({
+      resourceType: 'Appointment',
+      id,
+      status: 'booked',
+      description: id,
+      participant: [
+        { actor: { reference: 'Patient/p1' }, status: 'accepted' },
+        { actor: { display: 'Dr Osei' }, status: 'accepted' },
+        { actor: { display: 'Dr Berg' }, status: 'declined' },
+        { actor: { reference: 'Location/3', display: 'Room 3' }, status: 'accepted' },
+      ],
+      ...members,
+    });
+    const record = [
+      patient(),
+      appointment('later', { start: '2027-01-05T08:30:00+01:00', patientInstruction: 'Bring the list' }),
+      appointment('now', { start: '2026-12-18T11:45:00Z', minutesDuration: 30 }),
+      appointment('off', { status: 'cancelled', start: '2026-12-20T09:00:00Z', end: '2026-12-20T09:30:00Z' }),
+      appointment('asked for', { status: 'proposed', requestedPeriod: [{ start: '2026-12-28' }] }),
+      appointment('over', { start: '2026-12-18T11:00:00Z', end: '2026-12-18T11:59:00Z' }),
+      appointment('mistaken', { status: 'entered-in-error', start: '2027-01-05T08:30:00Z' }),
+      appointment('undated', {}),
+    ];
+    const coming = comingAppointments(recordContextOf(record, { nowMs: Date.parse(NOW) }));
+    expect(coming.map(({ what, isOff }) => [what, isOff])).toEqual([
+      ['now', false],
+      ['off', true],
+      ['asked for', false],
+      ['later', false],
+    ]);
+    const { aside, status } = coming.at(-1)!;
+    expect(phraseText([status, ': ', aside], ENGLISH)).toBe(
+      'Booked: Dr Osei, Room 3, Bring the list, Declined: Dr Berg',
+    );
+  });
+
+  it('keeps the words of the record apart, so that another language needs ours alone', () => {
+    const words: Wording = {
+      ...ENGLISH,
+      language: 'de',
+      planned: 'Geplant',
+      months: 'Jan Feb Mär Apr Mai Jun Jul Aug Sep Okt Nov Dez',
+    };
+    const operation = {
+      resourceType: 'Procedure',
+      status: 'preparation',
+      code: { text: 'Hüft-TEP' },
+      performedDateTime: '2026-12-16',
+    };
+    expect(lineText(readingOf(operation), words)).toBe('Geplant: Hüft-TEP, 16-Dez-2026');
+  });
+
+  it.each(BUNDLES)(
+    'has one plain line for every entry of $name, and survives a message to a page',
+    ({ url }) => {
+      const resources = entriesOf(url).map(({ resource }) => resource);
+      const context = recordContextOf(resources, { nowMs: Date.parse(NOW) });
+      for (const resource of resources) {
+        const reading = readingOf(resource, context);
+        const line = lineText(structuredClone(reading), ENGLISH);
+        expect(line).toBe(lineText(reading, ENGLISH));
+        expect(line).not.toMatch(/undefined|\[object|\{\w+\}|\n/);
+        expect(line.length).toBeGreaterThan(2);
+      }
+    },
+  );
+
+  it.each([
+    null,
+    7,
+    'text',
+    [],
+    {},
+    { resourceType: 7 },
+    { resourceType: 'Observation', code: [null], component: [[]] },
+  ])('of %j is no error', (value) => {
+    expect(() => lineText(readingOf(value), ENGLISH)).not.toThrow();
+  });
+});

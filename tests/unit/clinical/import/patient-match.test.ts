@@ -1,0 +1,58 @@
+import { expect, it } from 'vitest';
+import { openRecords, overviewOf } from '#client/clinical';
+
+const maria = {
+  resourceType: 'Patient',
+  name: [{ family: 'Müller', given: ['José María'] }],
+  birthDate: '1971-03-14',
+};
+/** Who is taken without a word out of a Bundle with these Patients, into the record of `known`. */
+const takenOf = async (people: readonly object[], known: readonly object[] = [maria]) => {
+  const entry = people.map((one) => ({ resource: { resourceType: 'Patient', ...one } }));
+  const bytes = new TextEncoder().encode(
+    JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }),
+  );
+  const opened = await openRecords([bytes], { name: 'r.json', subject: 'Patient/me' });
+  const overview = await overviewOf(opened, 'Patient/me', {
+    knownOf: () => Promise.resolve(known as (typeof maria)[]),
+  });
+  return overview.people.flatMap(({ id, isTaken }) => (isTaken ? [id] : []));
+};
+const named = (id: string, given: string, birthDate?: string) => ({
+  id,
+  name: [{ family: 'Müller', given: [given] }],
+  ...(birthDate === undefined ? {} : { birthDate }),
+});
+
+it.each([
+  ['herself, without accents', [named('a', 'Jose')], ['a']],
+  ['herself, in another script', [named('a', 'ماريا', '1971-03-14')], ['a']],
+  ['her twin', [named('a', 'Ana', '1971-03-14')], []],
+  ['her mother, who has her name', [named('a', 'María', '1943-01-02')], []],
+  ['a husband without a birth date', [named('a', 'Peter')], []],
+  ['somebody without a name', [{ id: 'a' }], ['a']],
+  ['herself among others', [named('a', 'Nils', '2020-01-01'), named('b', 'María'), { id: 'c' }], ['b']],
+])('of a file about %s takes what is the patient’s', async (_, people, taken) => {
+  expect(await takenOf(people)).toEqual(taken);
+});
+
+it('takes one person where nobody knows who the patient is, and nobody of several', async () => {
+  expect(await takenOf([named('a', 'Nils', '2020-01-01')], [])).toEqual(['a']);
+  const twice = [named('a', 'Nils', '2020-01-01'), named('b', 'Nils', '2020-01-01')];
+  expect(await takenOf(twice, [])).toEqual(['a', 'b']);
+  expect(await takenOf([...twice, named('c', 'Ida', '2020-01-01')], [])).toEqual([]);
+});
+
+it('knows a Patient by the address that her Bundle gives her', async () => {
+  const subject = { reference: 'urn:uuid:4a3c0d7e-0000-4000-8000-000000000001' };
+  const entry = [
+    { resource: { resourceType: 'Condition', id: 'c', code: { text: 'Asthma' }, subject } },
+    { fullUrl: subject.reference, resource: { resourceType: 'Patient', ...named('p', 'María') } },
+  ];
+  const bytes = new TextEncoder().encode(JSON.stringify({ resourceType: 'Bundle', type: 'document', entry }));
+  const { people } = await overviewOf(
+    await openRecords([bytes], { name: 'r.json', subject: 'Patient/me' }),
+    'Patient/me',
+  );
+  expect(people).toMatchObject([{ id: 'p', records: 2, isTaken: true }]);
+});

@@ -1,0 +1,224 @@
+import { expect, it } from 'vitest';
+import { encodeSummary, summaryRecord, SummarySieve } from '#client/clinical';
+import type { Resource } from '#client/clinical';
+import { BUNDLES, entriesOf } from './synthea.ts';
+
+/**
+ * What the profiles Bundle-uv-ips, Composition-uv-ips, Patient-uv-ips and those of the entries demand
+ * (https://github.com/HL7/fhir-ips, input/fsh): sections with the types that each may name, and elements that there must
+ * be once.
+ */
+const SECTIONS: Readonly<Record<string, RegExp>> = {
+  '11450-4': /^Condition$/,
+  '48765-2': /^AllergyIntolerance$/,
+  '10160-0': /^Medication(?:Statement|Request|Administration|Dispense)$/,
+  '11369-6': /^Immunization$/,
+  '30954-2': /^(?:Observation|DiagnosticReport)$/,
+  '47519-4': /^Procedure$/,
+  '46264-8': /^DeviceUseStatement$/,
+  '42348-3': /^Consent$/,
+  '104605-1': /^Flag$/,
+  '11348-0': /^Condition$/,
+  '10162-6': /^Observation$/,
+  '29762-2': /^Observation$/,
+  '8716-3': /^Observation$/,
+};
+const REQUIRED = ['11450-4', '48765-2', '10160-0'];
+const ONCE: Readonly<Record<string, readonly RegExp[]>> = {
+  Patient: [/^name$/, /^_?birthDate$/],
+  AllergyIntolerance: [/^code$/, /^patient$/],
+  Condition: [/^code$/, /^subject$/],
+  MedicationStatement: [/^medication/, /^subject$/, /^_?effective/],
+  MedicationRequest: [/^medication/, /^subject$/],
+  Immunization: [/^vaccineCode$/, /^patient$/, /^_?occurrence/],
+  Procedure: [/^code$/, /^subject$/, /^_?performed/],
+  DeviceUseStatement: [/^device$/, /^subject$/, /^_?timing/],
+};
+
+interface Section {
+  title?: string;
+  code?: { coding?: { code: string }[] };
+  text?: object;
+  section?: unknown;
+  entry?: { reference: string }[];
+  emptyReason?: object;
+}
+interface Document {
+  identifier?: object;
+  timestamp?: string;
+  entry: { fullUrl: string; resource: Resource }[];
+}
+
+function faultsOf({ identifier, timestamp, entry }: Document): string[] {
+  const faults: string[] = [];
+  const want = (is: boolean, what: string): void => void (is || faults.push(what));
+  want(identifier !== undefined && timestamp !== undefined, 'Bundle: identifier and timestamp');
+  const types = new Map(entry.map(({ fullUrl, resource }) => [fullUrl, resource.resourceType]));
+  want(types.size === entry.length, 'Bundle: a full URL for each entry');
+  const [composition, patient] = entry;
+  want(entry.filter(({ resource }) => resource.resourceType === 'Composition').length === 1, 'bdl-ips-1');
+  want(patient?.resource.resourceType === 'Patient', 'a Patient');
+  const {
+    subject,
+    section = [],
+    ...own
+  } = (composition?.resource ?? { resourceType: '' }) as Resource & {
+    subject?: { reference: string };
+    section?: Section[];
+  };
+  want(subject?.reference === patient?.fullUrl, 'Composition.subject');
+  for (const member of ['status', 'type', 'date', 'author', 'title', 'text'])
+    want(member === 'text' || own[member] !== undefined, `Composition.${member}`);
+  const codes = section.map(({ code }) => code?.coding?.[0]?.code ?? '');
+  for (const code of REQUIRED) want(codes.filter((one) => one === code).length === 1, `section ${code} once`);
+  for (const [i, { title, text, entry: named = [], emptyReason, ...more }] of section.entries()) {
+    const code = codes[i] ?? '';
+    want(
+      title !== undefined && text !== undefined && more.code !== undefined,
+      `section ${title}: text, code`,
+    );
+    want(more.section === undefined && codes.indexOf(code) === i, `section ${title} once`);
+    for (const { reference } of named)
+      want(
+        (SECTIONS[code] ?? /./).test(types.get(reference) ?? ''),
+        `section ${title}: ${types.get(reference)}`,
+      );
+    if (REQUIRED.includes(code)) want(named.length > 0 || emptyReason !== undefined, `ips-comp-1: ${title}`);
+  }
+  for (const { resource } of entry) {
+    for (const member of ONCE[resource.resourceType] ?? [])
+      want(
+        Object.keys(resource).some((name) => member.test(name)),
+        `${resource.resourceType}: ${member.source}`,
+      );
+    const about = (resource['subject'] ?? resource['patient']) as { reference?: string } | undefined;
+    want(about === undefined || about.reference === patient?.fullUrl, `${resource.resourceType}: whose`);
+  }
+  return faults;
+}
+
+const summaryOf = (resources: readonly Resource[], known?: Resource): Document => {
+  let count = 0;
+  const freshUrl = () => `urn:uuid:00000000-0000-4000-8000-${String((count += 1)).padStart(12, '0')}`;
+  const record = summaryRecord(
+    resources.map((resource) => ({ fullUrl: freshUrl(), resource })),
+    { known, unknown: { resourceType: 'Patient' }, nowMs: Date.UTC(2026, 10, 22), freshUrl },
+  );
+  const init = { documentId: freshUrl(), compositionId: freshUrl(), author: record.patient.fullUrl };
+  const bytes = encodeSummary({ ...init, timeMs: Date.UTC(2026, 10, 22), ...record });
+  return JSON.parse(new TextDecoder().decode(bytes)) as Document;
+};
+
+it.each(BUNDLES)(
+  'the summary of a whole record keeps every rule of the IPS ($entries records)',
+  ({ url }) => {
+    const document = summaryOf(entriesOf(url).map(({ resource }) => resource));
+    expect(document.entry.length).toBeGreaterThan(10);
+    expect(faultsOf(document)).toEqual([]);
+  },
+);
+
+/** Without the full URLs, which are drawn anew: each stands as the place where it is first named. */
+function comparable(record: ReturnType<typeof summaryRecord>): unknown {
+  const [documentId, compositionId] = [`urn:uuid:${crypto.randomUUID()}`, `urn:uuid:${crypto.randomUUID()}`];
+  const init = { documentId, compositionId, author: record.patient.fullUrl, timeMs: Date.UTC(2026, 10, 22) };
+  const places = new Map<string, number>();
+  const text = new TextDecoder().decode(encodeSummary({ ...init, ...record }));
+  return JSON.parse(
+    text.replaceAll(/urn:uuid:[0-9a-f-]{36}/g, (url) => {
+      if (!places.has(url)) places.set(url, places.size);
+      return `url ${places.get(url)}`;
+    }),
+  );
+}
+
+it('a summary of a long life is the same when little of it is in memory at a time', async () => {
+  const [nowMs, unknown] = [Date.UTC(2026, 10, 22), { resourceType: 'Patient' }];
+  const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
+  const [hers, his] = BUNDLES.map(({ url }) => entriesOf(url).map(({ resource }) => resource)) as [
+    Resource[],
+    Resource[],
+  ];
+  const subject = { reference: `Patient/${String(hers[0]?.['id'])}` };
+  const pulse = (i: number, more: object = {}): Resource => ({
+    resourceType: 'Observation',
+    id: `pulse-${i}`,
+    status: 'final',
+    category: [{ coding: [{ code: 'vital-signs' }] }],
+    code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+    subject,
+    effectiveDateTime: new Date(nowMs - (i + 1) * 3_600_000).toISOString(),
+    valueQuantity: { value: 60 + (i % 40), system: 'http://unitsofmeasure.org', code: '/min' },
+    ...more,
+  });
+  // He has more records than she but for her pulses. Of these the newest was struck much later, and the next is of a fetus.
+  const all = [
+    ...his,
+    pulse(0),
+    pulse(1, { focus: [{ reference: 'RelatedPerson/fetus' }] }),
+    ...hers,
+    ...Array.from({ length: 1_500 }, (_, i) => pulse(i + 2)),
+    pulse(0, { status: 'entered-in-error' }),
+    { resourceType: 'RelatedPerson', id: 'fetus', patient: subject },
+  ];
+  const urlOf = ({ id }: Resource): string =>
+    String(id).length === 36 ? `urn:uuid:${String(id)}` : freshUrl();
+  const entries = all.map((resource) => ({ fullUrl: urlOf(resource), resource }));
+  const sieve = new SummarySieve<number>((place) => [structuredClone(all[place]!)], nowMs);
+  for (const [place, resource] of all.entries()) sieve.add(place, [resource]);
+  const sifted = await sieve.record({ known: undefined, unknown, freshUrl });
+  expect(comparable(sifted)).toEqual(
+    comparable(summaryRecord(entries, { known: undefined, unknown, nowMs, freshUrl })),
+  );
+  expect(JSON.stringify(comparable(sifted)).match(/pulse-\d+/g)).toEqual(['pulse-2']);
+  expect(sifted.entries.length).toBeLessThan(hers.length + his.length);
+});
+
+it('a summary is about the patient of the record, links its entries and says what is unknown', () => {
+  const about = (id: string) => ({ reference: `Patient/${id}` });
+  const named = (id: string, given: string, birthDate: string) => ({
+    resourceType: 'Patient',
+    id,
+    name: [{ family: 'Keller', given: [given] }],
+    birthDate,
+  });
+  const maria = { resourceType: 'Patient', name: [{ given: ['Maria'] }], birthDate: '1971-03-14' };
+  const status = { coding: [{ code: 'active' }] };
+  const document = summaryOf(
+    [
+      named('n', 'Nils', '2020-01-01'),
+      named('m', 'Maria', '1971-03-14'),
+      {
+        resourceType: 'Condition',
+        id: 'c1',
+        code: { text: 'Measles' },
+        clinicalStatus: status,
+        subject: about('n'),
+      },
+      {
+        resourceType: 'Condition',
+        id: 'c2',
+        code: { text: 'Asthma' },
+        clinicalStatus: status,
+        subject: about('m'),
+      },
+      { resourceType: 'Medication', id: 'd', code: { text: 'Salbutamol' } },
+      {
+        resourceType: 'MedicationStatement',
+        status: 'active',
+        medicationReference: { reference: 'Medication/d' },
+        subject: about('m'),
+      },
+      { resourceType: 'Flag', status: 'active', code: { text: 'Allergy to latex' }, subject: about('m') },
+    ],
+    maria,
+  );
+  expect(faultsOf(document)).toEqual([]);
+  const text = JSON.stringify(document);
+  expect(text).not.toMatch(/Nils|Measles/);
+  const find = (type: string) => document.entry.find(({ resource }) => resource.resourceType === type);
+  expect(find('MedicationStatement')?.resource).toMatchObject({
+    medicationReference: { reference: find('Medication')?.fullUrl },
+    _effectiveDateTime: { extension: [{ valueCode: 'unknown' }] },
+  });
+});

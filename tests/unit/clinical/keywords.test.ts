@@ -1,0 +1,336 @@
+import { normaliseKeyword } from '#crypto';
+import { describe, expect, it } from 'vitest';
+import {
+  categoryOf,
+  clinicalMonthOf,
+  keywordsOf,
+  readingOf,
+  KEYWORDS_MAX,
+  searchedWordsIn,
+  searchKeywordsOf,
+  searchTermsOf,
+  similarWords,
+  wordsOf,
+} from '#client/clinical';
+import { BUNDLES, entriesOf } from './synthea.ts';
+
+const LOINC = 'http://loinc.org';
+const context = { category: 'vital-signs', month: '2026-11' };
+const observation = (extra: object): object => ({
+  resourceType: 'Observation',
+  code: { coding: [{ system: LOINC, code: '8867-4', display: 'Heart rate' }] },
+  ...extra,
+});
+
+describe('keywordsOf', () => {
+  it.each(BUNDLES)(
+    'gives every entry of $name its listing keyword, at most 64, normalised, none twice',
+    ({ url }) => {
+      for (const { resource } of entriesOf(url)) {
+        const found = keywordsOf(resource, {
+          category: categoryOf(resource),
+          month: clinicalMonthOf(resource),
+        });
+        expect(found[0]).toBe('*');
+        expect(found).toContain(`type:${resource.resourceType.toLowerCase()}`);
+        expect(found.length).toBeLessThanOrEqual(KEYWORDS_MAX);
+        expect(new Set(found).size).toBe(found.length);
+        for (const keyword of found) expect(normaliseKeyword(keyword)).toBe(keyword);
+      }
+    },
+  );
+
+  it('finds a real reading by code, words, category, month and author', () => {
+    const reading = entriesOf(BUNDLES[0].url).find(({ resource }) =>
+      JSON.stringify(resource).includes('"8302-2"'),
+    );
+    const found = keywordsOf(reading?.resource, {
+      category: 'vital-signs',
+      month: '2010-01',
+      author: 'ab12',
+    });
+    expect(found).toEqual(
+      expect.arrayContaining([
+        'loinc:8302-2',
+        'body',
+        'height',
+        'category:vital-signs',
+        'month:2010-01',
+        'author:ab12',
+      ]),
+    );
+  });
+
+  it('finds a real immunisation and a real prescription by their own code systems', () => {
+    const kinds = [
+      ['Immunization', /^cvx:\d+$/, 35],
+      ['MedicationRequest', /^rxnorm:\d+$/, 4],
+      ['Procedure', /^snomed:\d+$/, 10],
+    ] as const;
+    for (const [type, code, count] of kinds) {
+      const all = entriesOf(BUNDLES[1].url).filter(({ resource }) => resource.resourceType === type);
+      const found = all.map(({ resource }) => keywordsOf(resource, context));
+      expect(found.filter((keywords) => keywords.some((keyword) => code.test(keyword)))).toHaveLength(count);
+    }
+  });
+
+  it('says nothing of names, addresses, identifiers and billing', () => {
+    const [patient] = entriesOf(BUNDLES[0].url);
+    expect(keywordsOf(patient?.resource, { category: 'demographics', month: 'all' })).toEqual([
+      '*',
+      'category:demographics',
+      'month:all',
+      'type:patient',
+    ]);
+    const claims = entriesOf(BUNDLES[0].url).filter(
+      ({ resource }) => resource.resourceType === 'ExplanationOfBenefit',
+    );
+    for (const { resource } of claims) {
+      expect(keywordsOf(resource, context).join(' ')).not.toMatch(/bluebutton|adjudication|allowed/);
+    }
+  });
+
+  it('finds a drug by the name that a reference or a contained Medication has', () => {
+    const drug = { resourceType: 'MedicationRequest', medicationReference: { display: 'Warfarin 5 mg' } };
+    expect(keywordsOf(drug, context)).toContain('warfarin');
+    const contained = [{ resourceType: 'Medication', id: 'm', code: { text: 'Digoxin' } }];
+    const inside = {
+      resourceType: 'MedicationStatement',
+      contained,
+      medicationReference: { reference: '#m' },
+    };
+    expect(keywordsOf(inside, context)).toContain('digoxin');
+  });
+
+  it('finds both parts of a blood pressure', () => {
+    const component = [
+      { code: { coding: [{ system: LOINC, code: '8480-6', display: 'Systolic Blood Pressure' }] } },
+      { code: { coding: [{ system: LOINC, code: '8462-4', display: 'Diastolic Blood Pressure' }] } },
+    ];
+    const found = keywordsOf({ resourceType: 'Observation', component }, context);
+    expect(found).toEqual(expect.arrayContaining(['loinc:8480-6', 'loinc:8462-4', 'systolic', 'diastolic']));
+  });
+
+  it('finds German display words, umlauts and sharp s in any spelling of case', () => {
+    const code = { coding: [{ system: LOINC, code: '8302-2', display: 'Körpergröße im Stehen' }] };
+    const found = keywordsOf({ resourceType: 'Observation', code }, context);
+    expect(found).toContain('stehen');
+    expect(found).not.toContain('im');
+    for (const typed of ['Körpergröße', 'KÖRPERGRÖSSE', 'körpergrösse', 'Ko\u0308rpergro\u0308ße']) {
+      expect(found).toEqual(expect.arrayContaining(searchKeywordsOf(typed)));
+      expect(searchKeywordsOf(typed)).toHaveLength(1);
+    }
+  });
+
+  it('finds Hindi words whole, vowel signs and conjuncts included, with and without joiners', () => {
+    const code = {
+      coding: [{ system: LOINC, code: '8867-4', display: 'हृदय गति' }],
+      text: 'रक्तचाप (सिस्टोलिक)',
+    };
+    const found = keywordsOf({ resourceType: 'Observation', code }, context);
+    expect(found).toEqual(expect.arrayContaining(['हृदय', 'गति', 'रक्तचाप', 'सिस्टोलिक']));
+    expect(searchKeywordsOf('रक्\u200dतचाप')).toEqual(['रक्तचाप']);
+  });
+
+  it('takes translations of a display', () => {
+    const translation = {
+      extension: [
+        {
+          url: 'http://hl7.org/fhir/StructureDefinition/translation',
+          extension: [
+            { url: 'lang', valueCode: 'de' },
+            { url: 'content', valueString: 'Herzfrequenz' },
+          ],
+        },
+      ],
+    };
+    const coding = { system: LOINC, code: '8867-4', display: 'Heart rate', _display: translation };
+    expect(keywordsOf({ resourceType: 'Observation', code: { coding: [coding] } }, context)).toContain(
+      'herzfrequenz',
+    );
+  });
+
+  it('cuts words first when there are too many, never codes or the listing keyword', () => {
+    const coding = Array.from({ length: 30 }, (_, i) => ({
+      system: LOINC,
+      code: `${i}-0`,
+      display: `eins${i} zwei${i} drei${i}`,
+    }));
+    const found = keywordsOf({ resourceType: 'Observation', code: { coding } }, context);
+    expect(found).toHaveLength(KEYWORDS_MAX);
+    expect(found[0]).toBe('*');
+    for (let i = 0; i < 30; i += 1) expect(found).toContain(`loinc:${i}-0`);
+  });
+
+  it('survives anything that is no resource', () => {
+    for (const value of [
+      undefined,
+      null,
+      1,
+      'x',
+      [[[]]],
+      { code: { coding: 'x' } },
+      { code: { coding: [null, 3] } },
+    ]) {
+      expect(keywordsOf(value, context)).toEqual(['*', 'category:vital-signs', 'month:2026-11']);
+    }
+  });
+});
+
+describe('what is outside the usual', () => {
+  const quantity = (value: number, code = '/min') => ({
+    valueQuantity: { value, system: 'http://unitsofmeasure.org', code },
+  });
+  const flags = (resource: object) => [...readingOf(resource).flags];
+
+  it.each([
+    [49, ['low']],
+    [50, []],
+    [100, []],
+    [101, ['high']],
+  ])('is for a heart rate of %i as the adult table has it', (value, expected) => {
+    expect(flags(observation(quantity(value)))).toEqual(expected);
+  });
+
+  it('is not said when the unit is another one', () => {
+    expect(flags(observation(quantity(300, '/h')))).toEqual([]);
+  });
+
+  it('is the same for a temperature in Fahrenheit and in Celsius', () => {
+    const code = { coding: [{ system: LOINC, code: '8310-5' }] };
+    const warm = (value: number) => ({ resourceType: 'Observation', code, ...quantity(value, '[degF]') });
+    expect(flags(warm(103))).toEqual(['high']);
+    expect(flags(warm(98.6))).toEqual([]);
+  });
+
+  it('follows the reference range before the table, and the interpretation before both', () => {
+    const referenceRange = [{ low: { value: 40 }, high: { value: 120 } }];
+    expect(flags(observation({ ...quantity(110), referenceRange }))).toEqual([]);
+    const interpretation = [{ coding: [{ code: 'N' }] }];
+    expect(flags(observation({ ...quantity(180), interpretation }))).toEqual([]);
+    expect(flags(observation({ ...quantity(80), interpretation: [{ coding: [{ code: 'HH' }] }] }))).toEqual([
+      'critical',
+      'high',
+    ]);
+  });
+
+  it('is said of several ranges only when all say so, and reads one in another unit', () => {
+    const ranges = (...highs: number[]) => highs.map((value) => ({ high: { value } }));
+    expect(flags(observation({ ...quantity(99), referenceRange: ranges(90, 95) }))).toEqual(['high']);
+    expect(flags(observation({ ...quantity(99), referenceRange: ranges(90, 105) }))).toEqual([]);
+    const hertz = [{ high: { value: 2, code: 'Hz' } }];
+    expect(flags(observation({ ...quantity(119), referenceRange: hertz }))).toEqual([]);
+    expect(flags(observation({ ...quantity(121), referenceRange: hertz }))).toEqual(['high']);
+  });
+
+  it('depends on age: 62 is slow for a newborn, and 135 usual', () => {
+    const patient = { resourceType: 'Patient', birthDate: new Date().toISOString().slice(0, 10) };
+    const keywords = (value: number) =>
+      keywordsOf(observation(quantity(value)), { ...context, patient }).join(' ');
+    expect(keywords(62)).toContain('flag:low');
+    expect(keywords(135)).not.toContain('flag:');
+  });
+
+  it('is not said of what was entered in error, or of a fetus', () => {
+    for (const members of [{ status: 'entered-in-error' }, { focus: [{ display: 'Fetus' }] }]) {
+      const found = keywordsOf(observation({ ...quantity(158), ...members }), context).join(' ');
+      expect(found).not.toMatch(/flag:|range:/);
+      expect(found).toContain('loinc:8867-4');
+    }
+  });
+
+  it('becomes a keyword', () => {
+    expect(keywordsOf(observation(quantity(140)), context)).toEqual(
+      expect.arrayContaining(['flag:abnormal', 'flag:high']),
+    );
+  });
+});
+
+describe('searchTermsOf', () => {
+  it.each(BUNDLES)('finds all records of a kind in $name by a word that people have for it', ({ url }) => {
+    const resources = entriesOf(url).map(({ resource }) => resource);
+    for (const [typed, type] of [
+      ['Vaccinations', 'Immunization'],
+      ['bills', 'Claim'],
+      ['hospital', 'Organization'],
+      ['زيارة', 'Encounter'],
+    ] as const) {
+      const terms = searchTermsOf(typed);
+      const unfound = resources.filter((resource) => {
+        const keywords = keywordsOf(resource, context);
+        return (
+          resource.resourceType === type && !terms.every((term) => term.some((one) => keywords.includes(one)))
+        );
+      });
+      expect(unfound).toEqual([]);
+    }
+  });
+});
+
+describe('searchKeywordsOf', () => {
+  it('leaves labelled keywords whole and cuts the rest into words', () => {
+    expect(searchKeywordsOf('loinc:8867-4  Heart rate, *')).toEqual(['loinc:8867-4', 'heart', 'rate', '*']);
+  });
+  it('writes a FHIR token as the writer did', () => {
+    expect(searchKeywordsOf('http://loinc.org|8867-4')).toEqual(['loinc:8867-4']);
+  });
+  it('gives nothing for nothing', () => {
+    expect(searchKeywordsOf(' ... 12 a of ')).toEqual([]);
+  });
+  it.each(BUNDLES)('finds again what was extracted from $name', ({ url }) => {
+    for (const { resource } of entriesOf(url).slice(0, 60)) {
+      for (const keyword of keywordsOf(resource, context))
+        expect(searchKeywordsOf(keyword)).toEqual([keyword]);
+    }
+  });
+});
+
+describe('wordsOf', () => {
+  it('keeps digits inside words and drops bare numbers, single letters and endless runs', () => {
+    expect(wordsOf(`SARS-CoV-2 IgG 0.4 ML x B12 ${'a'.repeat(65)}`)).toEqual([
+      'sars',
+      'cov',
+      'igg',
+      'ml',
+      'b12',
+    ]);
+  });
+});
+
+describe('what a person types', () => {
+  it('is a month where it is a date in any usual form, and a year only where it stands alone', () => {
+    for (const date of [
+      '2026-12-02',
+      '2026-12',
+      '02-Dec-2026',
+      '2 december 2026',
+      '2.12.2026',
+      '02-ديسمبر-2026',
+    ])
+      expect(searchTermsOf(`salt ${date}`), date).toEqual([['salt'], ['month:2026-12']]);
+    expect(searchTermsOf('2019')[0]).toHaveLength(12);
+    expect(searchTermsOf('vitamin 2000')).toEqual([['vitamin']]);
+  });
+
+  it('is like the words that it is a part of, or one slip away from, and never like their opposites', () => {
+    const known = ['creatinine', 'creatine', 'potassium', 'hypertension', 'œdème', 'anämie', 'flu'];
+    const like = (typed: string): string => similarWords(typed, known).join();
+    expect(['creat', 'cr', 'tension', 'anamie'].map(like)).toEqual([
+      'creatine,creatinine',
+      'creatine,creatinine',
+      'hypertension',
+      'anämie',
+    ]);
+    for (const slip of ['potasium', 'potasssium', 'potazsium', 'ptoassium', 'potasi'])
+      expect(like(slip), slip).toBe('potassium');
+    expect(['hypotension', 'fly', 'ss'].map(like)).toEqual(['', '', '']);
+  });
+
+  it('is completed by the words of notes and messages too, and by no code', () => {
+    const note = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('Palpitations') };
+    const message = { resourceType: 'Communication', payload: [{ contentString: 'With milk?' }] };
+    expect(searchedWordsIn(note)).toContain('palpitations');
+    expect(searchedWordsIn(message)).toContain('milk');
+    expect([note, message, null].flatMap(searchedWordsIn).join()).not.toMatch(/[:*]/);
+  });
+});

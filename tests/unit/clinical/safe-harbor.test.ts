@@ -1,0 +1,224 @@
+import { describe, expect, it } from 'vitest';
+import { cohortTable, exportForResearch, safeHarborFindings } from '#client/clinical';
+import type { Resource } from '#client/clinical';
+
+const exported = async (resources: readonly Resource[], dates?: 'moved') => {
+  const lines: string[] = [];
+  let drawn = 0;
+  const report = await exportForResearch(resources, {
+    timeMs: Date.UTC(2026, 10, 22),
+    ...(dates === undefined ? {} : { dates }),
+    random: (length) => new Uint8Array(length).fill((drawn += 1)),
+    write: (line) => void lines.push(new TextDecoder().decode(line)),
+  });
+  return { report, text: lines.join(''), resources: lines.map((line) => JSON.parse(line) as Resource) };
+};
+
+const pulse = {
+  resourceType: 'Observation',
+  status: 'final',
+  code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+  subject: { reference: 'Patient/p1' },
+  effectiveDateTime: '2026-03-13T08:10:00+01:00',
+  valueQuantity: { value: 71, unit: '/min', system: 'http://unitsofmeasure.org', code: '/min' },
+};
+const patient = { resourceType: 'Patient', id: 'p1', gender: 'female', birthDate: '1958-03-14' };
+
+/** A Patient and a reading with this text wherever FHIR, or somebody in a hurry, puts such a thing. */
+const with_ = (secret: string): Resource[] => [
+  {
+    ...patient,
+    identifier: [{ system: secret, value: secret }],
+    name: [{ family: secret, text: secret }],
+    telecom: [{ value: secret }],
+    address: [{ line: [secret], city: secret, postalCode: secret, text: secret }],
+    contact: [{ name: { text: secret } }],
+    photo: [{ url: secret, data: secret }],
+    text: { div: `<div>${secret}</div>` },
+    extension: [{ url: secret, valueString: secret }],
+  },
+  {
+    ...pulse,
+    id: secret,
+    identifier: [{ value: secret }],
+    device: { display: secret, identifier: { value: secret } },
+    performer: [{ display: secret }],
+    encounter: { reference: `Encounter/${secret}` },
+    note: [{ text: secret }],
+    code: {
+      text: secret,
+      coding: [
+        { ...pulse.code.coding[0], display: secret },
+        { system: 'urn:x', code: secret },
+      ],
+    },
+    contained: [{ resourceType: 'Device', serialNumber: secret }],
+    subject: { reference: 'Patient/p1', display: secret },
+  },
+  { ...pulse, valueQuantity: undefined, valueString: secret },
+  { ...pulse, status: secret },
+  { ...patient, gender: secret },
+];
+
+describe('45 CFR 164.514(b)(2)(i): an export for research has', () => {
+  it.each([
+    ['A', 'names', 'Anna Muster'],
+    ['B', 'geographic parts of a state', '10115 Berlin'],
+    ['C', 'dates below the year', '1958-03-14'],
+    ['D', 'telephone numbers', '+49 30 1234567'],
+    ['E', 'fax numbers', '+49 30 7654321'],
+    ['F', 'electronic mail addresses', 'anna@example.org'],
+    ['G', 'social security numbers', '078-05-1120'],
+    ['H', 'medical record numbers', 'MRN-4711'],
+    ['I', 'health plan beneficiary numbers', 'A123456780'],
+    ['J', 'account numbers', 'DE02120300000000202051'],
+    ['K', 'certificate and licence numbers', 'B072RRE2I55'],
+    ['L', 'vehicle identifiers and plates', 'B-AM 1958'],
+    ['M', 'device identifiers and serial numbers', 'SN-20260313-77'],
+    ['N', 'web addresses', 'https://anna.example.org/me'],
+    ['O', 'internet protocol addresses', '192.0.2.17'],
+    ['P', 'biometric identifiers', 'iris:9f3a77c1'],
+    ['Q', 'photographs of a face', 'data:image/jpeg;base64,AAAA'],
+    ['R', 'other unique numbers, characteristics or codes', 'Queen of the Netherlands'],
+  ])('no (%s) %s', async (_letter, _what, secret) => {
+    const resources = with_(secret);
+    expect(JSON.stringify(resources).split(secret).length).toBeGreaterThan(20);
+    const { text, report } = await exported(resources);
+    expect(text).not.toContain(secret);
+    for (const word of secret.split(/[ @]/).filter((part) => part.length > 4))
+      expect(text).not.toContain(word);
+    // What a study is made for is there.
+    expect(report.written).toBeGreaterThanOrEqual(2);
+    expect(text).toContain('"value":71');
+  });
+
+  it('no age above 89: not by birth, by an older illness, by a number, or by the range of an age', async () => {
+    const years = (value: number, unit = 'a') => ({
+      value,
+      unit,
+      system: 'http://unitsofmeasure.org',
+      code: unit,
+    });
+    const age = (value: object) => ({
+      ...pulse,
+      code: { coding: [{ system: 'http://loinc.org', code: '30525-0' }] },
+      ...value,
+    });
+    const old = [
+      { ...patient, birthDate: '1931-05-01' },
+      { resourceType: 'Condition', code: pulse.code, onsetDateTime: '1933' },
+      {
+        resourceType: 'Immunization',
+        status: 'completed',
+        vaccineCode: pulse.code,
+        occurrenceDateTime: '1932-01',
+      },
+      {
+        resourceType: 'Procedure',
+        status: 'completed',
+        code: pulse.code,
+        performedPeriod: { start: '1934-02-03' },
+      },
+      { ...pulse, referenceRange: [{ low: { value: 50 }, age: { low: years(95) } }] },
+      age({ valueQuantity: years(95) }),
+      age({ valueQuantity: years(1_140, 'mo') }),
+      age({ valueQuantity: undefined, valueInteger: 95 }),
+    ];
+    const { text, report } = await exported(old);
+    expect(text).not.toMatch(/193[0-5]|\b95\b|1140/);
+    expect(text.match(/"1936"/g)).toHaveLength(4);
+    expect(report.leftOut).toEqual({ Observation: 3 });
+    // Others keep theirs.
+    const young = await exported([
+      { ...patient, birthDate: '1938-05-01' },
+      age({ valueQuantity: years(88) }),
+    ]);
+    expect(young.resources).toMatchObject([{ birthDate: '1938' }, { valueQuantity: { value: 88 } }]);
+  });
+
+  it('no file number in place of a count', async () => {
+    const { report } = await exported([{ ...pulse, valueQuantity: undefined, valueInteger: 10_115 }]);
+    expect(report.refused).toEqual([
+      { position: 1, findings: [{ path: 'valueInteger', what: 'contact or number' }] },
+    ]);
+  });
+});
+
+describe('a study that may have days', () => {
+  it('gets those of each person moved alike, and no birthday, hour or great age', async () => {
+    const on = (effectiveDateTime: string, who = 'p1'): Resource => ({
+      ...pulse,
+      subject: { reference: `Patient/${who}` },
+      effectiveDateTime,
+    });
+    const { resources, report } = await exported(
+      [
+        patient,
+        on('2026-03-13T08:10:00+01:00'),
+        on('2026-03-23'),
+        on('2026-03-13', 'p2'),
+        on('2025-07'),
+        on('1930-01-01'),
+      ],
+      'moved',
+    );
+    const [person, ...days] = resources.map((one) => String(one['birthDate'] ?? one['effectiveDateTime']));
+    const [first = '', second = '', other = ''] = days;
+    expect([person, ...days.slice(3)]).toEqual(['1958', '2025', '1936']);
+    expect(first).toMatch(/^\d{4}-\d{2}-\d{2}$/);
+    expect(Date.parse(second) - Date.parse(first)).toBe(10 * 24 * 3_600_000);
+    expect(first < '2026-03-13' && first >= '2025-03-13' && other !== first).toBe(true);
+    expect(report.refused).toEqual([]);
+    // Whoever did not ask for it gets none past the second look.
+    expect(resources.flatMap((one) => safeHarborFindings(one))).toHaveLength(3);
+  });
+});
+
+describe('the table of a cohort', () => {
+  const tableOf = async (...resources: Resource[]) => {
+    const { rows, csv } = cohortTable(
+      (await exported([patient, ...resources])).resources,
+      Date.UTC(2026, 10, 22),
+    );
+    return { rows, lines: csv.join('').trimEnd().split('\r\n') };
+  };
+  const valued = (more: object): Resource => ({
+    ...pulse,
+    valueQuantity: { ...pulse.valueQuantity, ...more },
+  });
+
+  it('sums up single values and rows of samples, under the pseudonym and with the year alone', async () => {
+    const { valueQuantity, ...rest } = pulse;
+    const origin = { ...valueQuantity, value: 0 };
+    const sampled = { ...rest, valueSampledData: { origin, period: 1000, dimensions: 1, data: '60 E 109' } };
+    const { rows, lines } = await tableOf(pulse, sampled);
+    const person = '01'.repeat(12);
+    const about = {
+      person,
+      sex: 'female',
+      born: '1958',
+      system: 'http://loinc.org',
+      code: '8867-4',
+      unit: '/min',
+    };
+    expect(rows).toEqual([{ ...about, count: 3, lowest: 60, mean: 80, highest: 109 }]);
+    const head = `${Object.values(about).join(',')},2026,`;
+    expect(lines.slice(1)).toEqual([71, 60, 109].map((value) => `${head},${value}`));
+  });
+
+  it('mixes no units, counts no limit as a value, and nothing that was struck out', async () => {
+    const struck = { ...valued({ value: 200 }), status: 'entered-in-error' };
+    const limit = valued({ value: 20, comparator: '<' });
+    const { rows, lines } = await tableOf(pulse, struck, limit, valued({ value: 1.2, code: '/s' }));
+    expect(rows.map(({ unit, count, mean }) => [unit, count, mean])).toEqual([
+      ['/min', 1, 71],
+      ['/s', 1, 1.2],
+    ]);
+    expect(lines.slice(1).map((line) => line.split(',').slice(-2).join(''))).toEqual(['71', '<20', '1.2']);
+  });
+
+  it('gives a spreadsheet no formula', async () => {
+    const { lines } = await tableOf(valued({ code: '=A1,"x"', value: -1 }));
+    expect(lines[1]).toMatch(/,"'=A1,""x""",2026,,-1$/);
+  });
+});

@@ -1,0 +1,74 @@
+import { readFileSync } from 'node:fs';
+import { brotliCompressSync } from 'node:zlib';
+import type { Chunks } from '../../../../dashboard/build-chunks.ts';
+import { DIST, loadAssets } from '../../../../dashboard/assets.ts';
+
+/**
+ * The one load budget: Brotli bytes that a new browser loads until a signed-in patient sees her home page, worker included.
+ * It is about 20 % above the figure in docs/BENCHMARKS.md, to catch a heavy feature that is imported statically by mistake.
+ */
+export const HOME_BYTES_MAX = 350_000;
+
+export const WORKER = 'dashboard/app/worker/worker.ts';
+/** Entry points that the start page needs. */
+export const START_SOURCES = ['dashboard/app/main.tsx', 'dashboard/app/pages/public/start.tsx'];
+/** Entry points that a passphrase sign-in and the patient's home page need, the start page included. */
+export const HOME_SOURCES = [
+  ...START_SOURCES,
+  WORKER,
+  'node_modules/@noble/hashes/argon2.js',
+  'dashboard/app/pages/patient/home.tsx',
+];
+
+/** The scripts and styles of the built app, and what a browser fetches of them. */
+export class LoadPath {
+  readonly #chunks: Chunks;
+  readonly #assets = loadAssets().files;
+
+  constructor() {
+    this.#chunks = JSON.parse(readFileSync(new URL('chunks.json', DIST), 'utf8')) as Chunks;
+  }
+
+  /** Names of everything that is fetched when these sources are asked for, as `assets/...`. */
+  filesFor(sources: readonly string[]): Set<string> {
+    const found = new Set<string>();
+    const waiting = sources.flatMap((source) => this.#chunksWith(source));
+    for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
+      if (found.has(name)) continue;
+      found.add(name);
+      const chunk = this.#chunks[name];
+      if (chunk === undefined) throw new Error(`${name} is not of this build`);
+      for (const style of chunk.styles) found.add(style);
+      waiting.push(...chunk.imports);
+    }
+    return found;
+  }
+
+  /** Sources in all of these scripts. */
+  sourcesIn(files: Iterable<string>): Set<string> {
+    return new Set([...files].flatMap((name) => this.#chunks[name]?.modules ?? []));
+  }
+
+  bytesOf(files: Iterable<string>): number {
+    return [...files].reduce((sum, name) => sum + this.#packedBytes(name), 0);
+  }
+
+  /** Bytes of the page itself. */
+  get pageBytes(): number {
+    return brotliCompressSync(readFileSync(new URL('index.html', DIST))).length;
+  }
+
+  #chunksWith(source: string): string[] {
+    const names = Object.entries(this.#chunks).flatMap(([name, { modules, entry }]) =>
+      modules.includes(source) || entry === source ? [name] : [],
+    );
+    if (names.length === 0) throw new Error(`${source} is in no script of the build`);
+    return names;
+  }
+
+  #packedBytes(name: string): number {
+    const asset = this.#assets.get(`/${name}`);
+    if (asset === undefined) throw new Error(`${name} is not served`);
+    return (asset.packed?.get('br') ?? asset.bytes).length;
+  }
+}

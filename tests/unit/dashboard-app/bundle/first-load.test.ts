@@ -1,0 +1,40 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { ensureBuilt } from '../../../../dashboard/build.ts';
+import { HOME_BYTES_MAX, HOME_SOURCES, LoadPath, START_SOURCES } from './bundle-graph.ts';
+
+const PASSWORD_LIST = 'dashboard/app/pages/public/passphrase-blocklist.ts';
+
+let path: LoadPath;
+beforeAll(async () => {
+  await ensureBuilt();
+  path = new LoadPath();
+});
+
+const bytesFor = (sources: readonly string[]): number =>
+  path.pageBytes + path.bytesOf(path.filesFor(sources));
+
+describe('the first load', () => {
+  it('stays within the budget up to the patient’s home page', () => {
+    expect(bytesFor(HOME_SOURCES)).toBeLessThanOrEqual(HOME_BYTES_MAX);
+    // Control: the count can exceed the budget.
+    expect(bytesFor([...HOME_SOURCES, PASSWORD_LIST])).toBeGreaterThan(HOME_BYTES_MAX);
+  });
+
+  it('of the start page has no cryptography', () => {
+    const sources = [...path.sourcesIn(path.filesFor(START_SOURCES))];
+    expect(sources.filter((source) => source.includes('@noble/'))).toEqual([]);
+  });
+
+  it.each([
+    PASSWORD_LIST,
+    'dashboard/app/design/plot/plot-canvas.tsx',
+    'dashboard/app/i18n/catalogue-ar.ts',
+    'dashboard/app/i18n/pseudo-locale.ts',
+    'client/clinical/import/open-records.ts',
+    'node_modules/lean-qr/index.mjs',
+  ])('leaves out %s, which is loaded on demand', (source) => {
+    // `filesFor` throws for a source that is not in the build, so a rename cannot make this pass.
+    expect(path.filesFor([source]).size).toBeGreaterThan(0);
+    expect(path.sourcesIn(path.filesFor(HOME_SOURCES))).not.toContain(source);
+  });
+});

@@ -1,0 +1,138 @@
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { MEASURED, newestPhrase, unitName } from '#client/clinical';
+import type { Phrase } from '#client/clinical';
+import { MEASURES } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
+import { minuteText } from '../../../../dashboard/app/i18n/format.ts';
+import { said } from '../../../../dashboard/app/i18n/format-phrase.ts';
+import { sizeText } from '../../../../dashboard/app/i18n/file-size.ts';
+import { listText, manner } from '../../../../dashboard/app/i18n/locale.ts';
+import { chooseLanguage, language } from '../../../../dashboard/app/i18n/translate.ts';
+import { quantityText, ratioText, unitText } from '../../../../client/clinical/display/datatypes/value.ts';
+import { CLINIC_PEOPLE } from '../../../../scripts/devnet/scenario/clinic-people.ts';
+import { LABORATORY } from '../../../../scripts/devnet/scenario/clinic-profiles.ts';
+import { words as arabic } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
+
+beforeAll(async () => {
+  vi.stubGlobal('document', { documentElement: {} });
+  vi.stubGlobal('localStorage', { setItem: () => undefined });
+  await chooseLanguage('ar');
+  vi.unstubAllGlobals();
+});
+afterAll(() => {
+  language.value = 'en';
+});
+
+const hasLatin = (text: string): boolean => /[a-z]/i.test(text);
+
+/** With what nobody sees: `«` begins a line from the right, `[` a piece with a direction of its own, `]` ends either. */
+const marked = (text: string): string =>
+  text.replaceAll('\u2067', '«').replaceAll('\u2068', '[').replaceAll('\u2069', ']');
+const read = (phrase: Phrase): string => marked(said(phrase));
+
+function inEnglish(text: () => string): string {
+  language.value = 'en';
+  const english = text();
+  language.value = 'ar';
+  return english;
+}
+
+describe('no Latin letter is left in Arabic', () => {
+  it('of a sign that is measured, or of its unit however it is written', () => {
+    const texts = MEASURED.flatMap(({ code, unit, ucum }) => [
+      said({ word: `sign.${code}` } as Phrase),
+      said(quantityText({ value: 5, unit })),
+      said(quantityText({ value: 5, code: ucum })),
+      manner().unit(unitText(ucum)),
+    ]);
+    expect(texts.filter(hasLatin)).toEqual([]);
+  });
+
+  it('of a unit that can be typed, that an import asks about, or of a size', () => {
+    const asked = [
+      'Cel',
+      '[degF]',
+      'K',
+      'mm[Hg]',
+      'kPa',
+      'mg/dL',
+      'g',
+      '[lb_av]',
+      '[stone_av]',
+      'm',
+      '[in_i]',
+    ];
+    const units = [...MEASURES.map(({ unit }) => unit), ...asked.map(unitName)].map(manner().unit);
+    expect([...units, ...[1, 1e3, 1e6, 1e9].map(sizeText)].filter(hasLatin)).toEqual([]);
+  });
+
+  it('of the tests and specialities of the clinic', () => {
+    const tests = Object.values(LABORATORY).flatMap(([, display, unit]) => [
+      said(display),
+      said(quantityText({ value: 5, unit })),
+    ]);
+    const specialities = CLINIC_PEOPLE.flatMap(({ field }) => field ?? []).map(manner().speciality);
+    expect(specialities).toContain('أمراض القلب');
+    expect([...tests, ...specialities].filter(hasLatin)).toEqual([]);
+  });
+
+  it('of the name of a zone', () => {
+    const zones = ['UTC', 'Asia/Dubai', 'Europe/Berlin', 'America/New_York'];
+    expect(zones.map((zone) => minuteText(0, zone)).filter(hasLatin)).toEqual([]);
+    expect(minuteText(0, 'UTC')).toBe('01-يناير-1970 00:00 غرينتش');
+    expect(read({ date: '2026-12-24T09:00:00Z' })).toBe('«24-ديسمبر-2026 09:00 [غرينتش]]');
+    expect(read({ date: '2026-12-24T23:30:00-05:00' })).toBe('«24-ديسمبر-2026 23:30 [غرينتش-05:00]]');
+  });
+});
+
+describe('an Arabic line', () => {
+  it('keeps as it was written what is not known as a whole', () => {
+    const written = [
+      'Metformin 500 mg',
+      '5 mg twice a day',
+      '5 mg/puff',
+      '5 Mg',
+      '3 m',
+      'mg',
+      'Creatinine in Hair',
+    ];
+    expect(written.map(read)).toEqual(written.map((text) => `[${text}]`));
+    expect(manner().speciality('Cardiology of children')).toBe('Cardiology of children');
+    expect(said('')).toBe('');
+  });
+
+  it('keeps the numbers of a value together, so that no pressure is read upside down', () => {
+    const readings = [{ value: 120 }, { value: 80 }];
+    const pressure = newestPhrase({ ucum: 'mm[Hg]', readings } as unknown as Parameters<
+      typeof newestPhrase
+    >[0]);
+    expect(read(pressure)).toBe('«[120/80] [مم زئبق]]');
+    expect(inEnglish(() => said(pressure))).toBe('120/80 mmHg');
+    expect(read(ratioText({ numerator: { value: 1 }, denominator: { value: 1280 } }))).toBe('[1:1280]');
+    expect(read(['3.5', '–', '5.1 mmol/L'])).toBe('«[3.5–5.1] [مليمول/لتر]]');
+    expect(read(quantityText({ comparator: '<', value: 5, unit: 'ng/L' }))).toBe('«[< 5] [نانوغرام/لتر]]');
+    expect(read(['5 mg', '/', '10 mL'])).toBe('«[5] [ملغ/10 مل]]');
+  });
+
+  it('leaves a dash between a number and a word of ours between them', () => {
+    expect(read(['3', '–', { word: 'length.d', facts: { count: 5 } }])).toBe('«[3]–5 أيام]');
+    expect(read([{ word: 'below-limit', facts: { limit: '2.2' } }, ' mmol/L'])).toBe(
+      '«أقل من [2.2] [مليمول/لتر]]',
+    );
+  });
+
+  it('runs from the right piece by piece, with the commas of Arabic', () => {
+    expect(read(['Dr Berg', ', ', ['Room 2', '; ', 'a, b']])).toBe('«[Dr Berg]، [Room 2]؛ [a, b]]');
+    expect(marked(listText(['BERG, Alice', 'north']))).toBe('«[BERG, Alice]، [north]]');
+    expect(marked(listText(['a', 'b'], '; '))).toBe('«[a]؛ [b]]');
+    expect(listText([])).toBe('');
+    expect(inEnglish(() => listText(['BERG, Alice', 'north']))).toBe('BERG, Alice, north');
+  });
+
+  it('tells what somebody did by a noun behind the name: a verb before it would say a sex', () => {
+    const acts = Object.entries(arabic)
+      .filter(([key]) => /^patient\.(act\.|accesses\.refused\.line)/.test(key))
+      .flatMap(([, message]) => (typeof message === 'string' ? [message] : Object.values(message)));
+    expect(acts.length).toBeGreaterThan(40);
+    expect(acts.filter((text) => !text.startsWith('{name}: '))).toEqual([]);
+  });
+});

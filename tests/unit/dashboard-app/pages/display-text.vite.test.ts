@@ -1,0 +1,57 @@
+import { describe, expect, it } from 'vitest';
+import { timePhrase } from '../../../../client/clinical/display/line.ts';
+import { headText } from '../../../../dashboard/app/pages/record/resource-row.tsx';
+import { exactMonthsText, periodText } from '../../../../dashboard/app/pages/sharing/share-period.ts';
+import { usualRangeOf } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
+import type { ReadView } from '../../../../dashboard/app/worker/record/resource-view.ts';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
+
+describe('what a share covers', () => {
+  const share = { months: ['2026-11', '2026-12', 'all'], categories: ['allergy', 'laboratory'] };
+
+  it('names the months, and what goes along from before them', () => {
+    const text = periodText({ ...share, purpose: 'TREAT' });
+    expect(text).toContain(t('sharing.months', { first: 'Nov-2026', last: 'Dec-2026' }));
+    expect(text).toContain(t('sharing.new.whole', { names: t('clinical.category.allergy') }));
+  });
+
+  it('shows a colleague the gaps between its months', () => {
+    const run = t('sharing.months', { first: 'Dec-2026', last: 'Jan-2027' });
+    expect(exactMonthsText(['2027-01', '2021-03', '2026-12'])).toBe(`Mar-2021, ${run}`);
+  });
+
+  it('has nothing from before when it is for research', () => {
+    const [text, whole] = ['HRESCH', 'TREAT'].map((purpose) => periodText({ ...share, purpose }));
+    expect(whole).toMatch(text!);
+    expect(whole!.length).toBeGreaterThan(text!.length);
+  });
+});
+
+describe('the key information', () => {
+  it('has days without an hour and an offset', () => {
+    const time = { start: '2009-11-12T11:18:02-05:00', end: '2009-11-12T11:40:00-05:00', text: null };
+    expect(timePhrase(time, 10)).toEqual({ date: '2009-11-12' });
+    expect(timePhrase({ ...time, end: null })).toEqual({ date: time.start });
+  });
+});
+
+describe('the page of a result', () => {
+  const quantity = (value: number) => ({ value, unit: 'mg/dL' });
+  const usual = (...referenceRange: object[]): string => usualRangeOf(JSON.stringify({ referenceRange }));
+
+  it('says what is usual, as far as the laboratory wrote it for everybody', () => {
+    expect(usual({ low: quantity(0.5), high: quantity(1.1) })).toBe('0.5–1.1 mg/dL');
+    expect(usual({ high: quantity(130) })).toBe('≤ 130 mg/dL');
+    expect(usual({ text: 'negative' })).toBe('negative');
+    expect(usual()).toBe('');
+    expect(usual({ high: quantity(1) }, { high: quantity(2) })).toBe('');
+    expect(usualRangeOf(null)).toBe('');
+  });
+
+  it('is headed by a name without the kind of quantity, which the unit says', () => {
+    const head = 'Potassium [Moles/volume] in Serum or Plasma';
+    const read = { type: 'Observation', head } as ReadView;
+    expect(headText(read)).toBe('Potassium in Serum or Plasma');
+    expect(headText({ ...read, type: 'Condition' })).toBe(head);
+  });
+});

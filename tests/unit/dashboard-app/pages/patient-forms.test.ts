@@ -1,0 +1,147 @@
+import { describe, expect, it } from 'vitest';
+import { checkReading } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
+import {
+  compartmentsIn,
+  defaultShare,
+  monthsIn,
+} from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { DIASTOLIC, SYSTOLIC } from '#client/clinical';
+import type { SeriesReading } from '#client/clinical';
+import { bandsOf, partOf } from '../../../../dashboard/app/design/plot/plot-bands.ts';
+import { extremesOf } from '../../../../dashboard/app/design/plot/min-max.ts';
+import { axisOf, withGaps } from '../../../../dashboard/app/design/plot/plot-series.ts';
+import { plotsOf } from '../../../../dashboard/app/worker/record/measurements/series.ts';
+import { localNow, typedNumber, withZone } from '../../../../dashboard/app/pages/common/parse-input.ts';
+
+const nowMs = Date.UTC(2026, 10, 22, 12);
+
+describe('a reading that is typed in', () => {
+  const form = { code: '8310-5', value: '36,6', second: '', when: localNow(nowMs) } as const;
+  const fields = (part: object): string[] =>
+    checkReading({ ...form, ...part }, nowMs).map(({ field }) => field);
+
+  it('is a number in the ways that people write one, and nothing else', () => {
+    expect(['36,6', ' 36.6 ', '٣٦٫٦', '0.5'].map(typedNumber)).toEqual([36.6, 36.6, 36.6, 0.5]);
+    for (const text of ['', '1e3', '-5', '1,2,3', '0x10', '12345678', 'NaN', '1.23456'])
+      expect(typedNumber(text), text).toBeNaN();
+  });
+
+  it('must lie within what a body has, and not in the future', () => {
+    expect(fields({})).toEqual([]);
+    expect(fields({ value: '366' })).toEqual(['value']);
+    expect(fields({ when: '2027-01-01T10:00' })).toEqual(['when']);
+    expect(fields({ when: '' })).toEqual(['when']);
+    expect(fields({ code: '85354-9', value: '120', second: '' })).toEqual(['second']);
+    expect(fields({ code: '85354-9', value: '84', second: '138' })).toEqual(['second']);
+    expect(fields({ code: '85354-9', value: '138', second: '84' })).toEqual([]);
+  });
+
+  it('keeps the zone of the place where it was taken', () => {
+    expect(withZone('2026-11-22T10:30')).toMatch(/^2026-11-22T10:30:00[+-]\d{2}:\d{2}$/);
+    expect(new Date(withZone('2026-11-22T10:30')).getTime()).toBe(new Date('2026-11-22T10:30').getTime());
+    expect(new Date(localNow(nowMs)).getTime()).toBe(nowMs);
+  });
+});
+
+describe('the share wizard', () => {
+  it('begins with the narrowest answers: nobody, nothing, two months, thirty days', () => {
+    expect(defaultShare(nowMs)).toEqual({
+      delegate: '',
+      categories: [],
+      from: '2026-10',
+      to: '2026-11',
+      withUndated: true,
+      purpose: 'TREAT',
+      until: '2026-12-22',
+      includeNew: true,
+      message: '',
+    });
+  });
+
+  it('counts what a grant needs, over the turn of a year and with what has no month', () => {
+    const values = {
+      ...defaultShare(nowMs),
+      withUndated: false,
+      categories: ['laboratory', 'allergy'],
+      from: '2025-12',
+      to: '2026-02',
+    };
+    expect(monthsIn(values)).toEqual(['2025-12', '2026-01', '2026-02']);
+    expect(monthsIn({ ...values, withUndated: true }).at(-1)).toBe('all');
+    expect(compartmentsIn({ ...values, withUndated: true })).toBe(8);
+    expect(monthsIn({ ...values, to: '2025-11' })).toEqual([]);
+  });
+});
+
+describe('a plot', () => {
+  it('has the time that was asked for as its axis, also for one reading, and shows less when somebody looks closer', () => {
+    const spanMs = [1_000_000, 9_000_000] as const;
+    expect(axisOf({ timesMs: [5_000_000], spanMs }, 5000, 5000)).toEqual([1000, 9000]);
+    const several = { timesMs: [2_000_000, 3_000_000, 9_500_000], spanMs };
+    expect(axisOf(several, 2000, 9500)).toEqual([1000, 9500]);
+    expect(axisOf(several, 2500, 3500)).toEqual([2500, 3500]);
+  });
+
+  it('draws no line over a gap, and none to a value that is not there', () => {
+    const minute = 60_000;
+    const { times, columns } = withGaps({
+      timesMs: [0, minute, 2 * minute, 30 * minute, 31 * minute],
+      lines: [{ label: '', values: [1, 2, 3, Number.NaN, 5] }],
+      unit: '',
+      label: '',
+    });
+    expect(columns).toEqual([[1, 2, 3, null, null, 5]]);
+    expect(times[3]).toBeGreaterThan(120);
+    expect(times[3]).toBeLessThan(1800);
+  });
+
+  it('shows a long row as bands from the lowest to the highest value, and each value when somebody looks closer', () => {
+    const [hour, days] = [3_600_000, 40];
+    const startMs = new Date(2026, 2, 1).getTime();
+    const timesMs = Array.from({ length: days * 24 }, (_, i) => startMs + i * hour);
+    const values = timesMs.map((_, i) => 60 + (i % 24));
+    const whole = {
+      timesMs,
+      lines: [{ label: '', values, isEntered: values.map(() => 1) }],
+      unit: '',
+      label: '',
+    };
+    const { lines, timesMs: middles } = bandsOf(whole);
+    // One more or less where the clock is put forward in that time.
+    expect(Math.abs(middles.length - days)).toBeLessThanOrEqual(1);
+    expect(lines[0]).toMatchObject({ label: '', values: expect.arrayContaining([72]) });
+    expect([lines[0]?.lows?.[0], lines[0]?.highs?.[0]]).toEqual([60, 83]);
+    const close = partOf(whole, [startMs, startMs + 48 * hour]);
+    expect(bandsOf(close)).toBe(close);
+    expect(close.timesMs).toHaveLength(49);
+  });
+
+  it('puts both pressures of a moment side by side, and leaves out neither', () => {
+    const reading = (timeMs: number, value: number): SeriesReading => ({
+      timeMs,
+      value,
+      recordId: '',
+      origin: 'entered',
+      flags: [],
+      outside: [],
+    });
+    const found = plotsOf(
+      [
+        { sign: SYSTOLIC, readings: [reading(1, 120), reading(2, 130), reading(2, 131)] },
+        { sign: DIASTOLIC, readings: [reading(2, 80), reading(3, 85)] },
+      ],
+      { toMs: 9 },
+    );
+    expect(found).toMatchObject([{ code: '85354-9', entered: 4, spanMs: [1, 9] }]);
+    expect([...(found[0]?.timesMs ?? [])]).toEqual([1, 2, 2, 3]);
+    expect(found[0]?.lines.map(({ values }) => [...values])).toEqual([
+      [120, 130, 131, Number.NaN],
+      [Number.NaN, 80, Number.NaN, 85],
+    ]);
+  });
+
+  it('knows its extremes without believing a missing value', () => {
+    expect(extremesOf([3, Number.NaN, -1])).toEqual({ low: -1, high: 3 });
+    expect(extremesOf([Number.NaN])).toBeUndefined();
+  });
+});

@@ -1,0 +1,142 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { REFUSAL_CODES, TRANSACTION_KINDS } from '#consensus/ledger';
+import { API_ERROR_CODES } from '#node/services';
+import { ENGLISH } from '#client/clinical';
+import { kindText } from '../../../../dashboard/app/pages/common/transaction-kind-text.ts';
+import { words as arabicPages, wording } from '../../../../dashboard/app/i18n/catalogue-ar.ts';
+import { words as englishPages } from '../../../../dashboard/app/i18n/catalogue-en.ts';
+import { dateText, minuteText, numberText } from '../../../../dashboard/app/i18n/format.ts';
+import { pseudo } from '../../../../dashboard/app/i18n/pseudo-locale.ts';
+import { chooseLanguage, hasWord, language, t } from '../../../../dashboard/app/i18n/translate.ts';
+import type { Message, Words } from '../../../../dashboard/app/i18n/types.ts';
+import { isNamed } from '../../../../dashboard/app/i18n/name-match.ts';
+
+beforeEach(() => {
+  vi.stubGlobal('document', { documentElement: {} });
+  vi.stubGlobal('localStorage', { setItem: () => undefined });
+});
+afterEach(() => {
+  vi.unstubAllGlobals();
+  language.value = 'en';
+});
+
+const factsIn = (message: Message): Set<string> => {
+  const texts = typeof message === 'string' ? [message] : Object.values(message);
+  return new Set(texts.flatMap((text) => [...text.matchAll(/\{([^}]*)\}/g)].map(([, name = '']) => name)));
+};
+
+/** Texts of the pages, and the wording of records. */
+const english: Words = { ...englishPages, ...ENGLISH };
+const arabic: Words = { ...arabicPages, ...wording };
+
+/** In English the node says it itself. */
+const NODE_KEYS = new Set(
+  API_ERROR_CODES.flatMap((code) => ['message', 'safe', 'action'].map((part) => `error.${code}.${part}`)),
+);
+const isOfTheNode = (key: string): boolean => NODE_KEYS.has(key);
+
+describe('the words', () => {
+  it('of both languages name the same facts', () => {
+    for (const [key, message] of Object.entries(english)) {
+      const unknown = [...factsIn(arabic[key] ?? '')].filter((fact) => !factsIn(message).has(fact));
+      expect(unknown, key).toEqual([]);
+    }
+    expect(Object.keys(arabic).filter((key) => !(key in english) && !isOfTheNode(key))).toEqual([]);
+  });
+
+  it('are all there in Arabic', () => {
+    expect(Object.keys(english).filter((key) => arabic[key] === undefined)).toEqual([]);
+  });
+
+  it('say of every refusal of the ledger why, and of every error of the node what, in both languages', () => {
+    for (const tag of ['en', 'ar'] as const) {
+      const words = tag === 'en' ? english : arabic;
+      const unsaid = REFUSAL_CODES.filter((code) => words[`refusal.${code}`] === undefined);
+      expect(unsaid, `words/errors/${tag}.ts`).toEqual([]);
+      // No rule of a machine, no file of ours: these are read by patients.
+      for (const [key, text] of Object.entries(words).filter(([key]) => key.startsWith('refusal.')))
+        expect(text, key).not.toMatch(/\.md|`|nonce|transaction/i);
+    }
+    expect([...NODE_KEYS].filter((key) => arabic[key] === undefined)).toEqual([]);
+  });
+
+  it('of patients and doctors are not those of the machinery, but where a proof is asked for', () => {
+    const machinery = /\b(blocks?|ledger|nodes?|seal(s|ed|ing)?|grant(s|ed)?|voices?|converts?|anchor)\b/i;
+    const proofs =
+      /^(record\.node\.|public\.(verify|about)\.|patient\.line\.block|doctor\.opened\.block|design\.proof\.details)/;
+    const found = Object.entries(english)
+      .filter(([key]) => !/^(administrator|auditor|network)\./.test(key))
+      .filter(([, message]) => machinery.test(JSON.stringify(message)))
+      .map(([key]) => key);
+    expect(found).toContain('design.proof.details');
+    // These two answer administrators who vote on members.
+    expect(found.filter((key) => !proofs.test(key))).toEqual([
+      'refusal.height-wrong',
+      'refusal.change-scheduled',
+    ]);
+  });
+
+  it('say of every kind of transaction what it did', () => {
+    expect(TRANSACTION_KINDS.filter((kind) => kindText(kind) === kind)).toEqual([]);
+    expect(kindText('no.such-kind')).toBe('no.such-kind');
+  });
+
+  it('are there in the moment in which the language changes', async () => {
+    const seen: string[] = [];
+    const stop = language.subscribe(() =>
+      seen.push(t('account.title'), t('patient.home.title'), t('shell.menu')),
+    );
+    await chooseLanguage('ar');
+    expect(seen.slice(3).filter((text) => !/\p{Script=Arabic}/u.test(text))).toEqual([]);
+    expect(seen).toHaveLength(6);
+    stop();
+    await chooseLanguage('en');
+  });
+
+  it('show what is to be typed from left to right in Arabic as well', () => {
+    const texts = Object.values(arabic).filter((message) => typeof message === 'string');
+    const isTyped = /[\d-]\d(?:>?=|\.\.)/;
+    expect(texts.filter((text) => isTyped.test(text)).length).toBeGreaterThan(1);
+    const plain = texts.map((text) => text.replaceAll(/\u2066[^\u2069]*\u2069/g, ''));
+    expect(plain.filter((text) => isTyped.test(text))).toEqual([]);
+  });
+
+  it('choose the plural of the language, and put facts in with their own direction', async () => {
+    expect(t('patient.home.waiting.requests', { count: 1 })).toBe('1 request to see your data');
+    expect(t('patient.home.waiting.requests', { count: 3 })).toBe('3 requests to see your data');
+    await chooseLanguage('ar');
+    expect(t('patient.home.waiting.requests', { count: 2 })).toBe('طلبان للاطلاع على بياناتك');
+    expect(t('patient.home.waiting.requests', { count: 4 })).toContain('\u20684\u2069 طلبات');
+  });
+
+  it('never show a hole: a fact that is missing keeps its name, an unknown key is known to be one', () => {
+    expect(t('shell.footer.node')).toContain('{name}');
+    expect(hasWord('error.no-such-code.message')).toBe(false);
+    expect(hasWord('error.no-keys.message')).toBe(true);
+  });
+
+  it('of the pseudo language are told from what was never given to translators', async () => {
+    await chooseLanguage('pseudo');
+    const text = t('shell.footer.node', { name: 'North' });
+    expect(text).toMatch(/^⟦.*⟧$/);
+    expect(text).toContain('North');
+    expect(pseudo('Name {name}')).toBe('⟦Ñámé {name}····⟧');
+  });
+});
+
+it('a name is found by its parts in any order, whatever the case, the accents and the apostrophes', () => {
+  const found = (typed: string): boolean => isNamed("O'BRIEN, Siobhán Mary", typed);
+  expect(['mary o’brien', 'siobhan', 'OBRIEN', ''].map(found)).toEqual([true, true, true, true]);
+  expect(['mary keller', 'siobhan x'].map(found)).toEqual([false, false]);
+});
+
+describe('dates and numbers', () => {
+  it('have the month in letters and the zone, in both languages with the same digits', () => {
+    const timeMs = Date.UTC(2026, 8, 3, 23, 5);
+    expect(dateText(timeMs, 'UTC')).toBe('03-Sep-2026');
+    expect(minuteText(timeMs, 'Asia/Kolkata')).toBe('04-Sep-2026 04:35 GMT+5:30');
+    expect(numberText(12_345.678)).toBe('12,345.68');
+    language.value = 'ar';
+    expect(dateText(timeMs, 'UTC')).toMatch(/^03-\p{Script=Arabic}+-2026$/u);
+  });
+});

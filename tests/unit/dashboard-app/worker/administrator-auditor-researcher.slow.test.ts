@@ -1,0 +1,363 @@
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { ClientError } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { safeHarborFindings, studyPurpose } from '#client/clinical';
+import { sharedWith } from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { cardsIn } from '../../../../dashboard/app/pages/researcher/patient-cards.ts';
+import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import { auditorCalls } from '../../../../dashboard/app/worker/auditor/calls.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import type { EventFilter } from '../../../../dashboard/app/worker/auditor/events.ts';
+import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { researcherCalls } from '../../../../dashboard/app/worker/researcher/calls.ts';
+import { studyAndMessage } from '../../../../dashboard/app/worker/sharing/study-request.ts';
+import { admit, failure, openClinic, readings } from '../../sdk/support/clinic.ts';
+import type { Clinic } from '../../sdk/support/clinic.ts';
+import { START_MS } from '../../sdk/support/fake-network.ts';
+
+const EVERYTHING: EventFilter = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
+const STUDY = { protocol: 'PHR-2026-014', title: 'Heart rate' };
+
+/** What the worker gives its handlers, without a worker. */
+function contextOf(client: PhrClient, role: 'administrator' | 'patient' = 'administrator'): WorkerContext {
+  const person = { id: toHex(client.keys.id), role, state: 'active', name: '' } as const;
+  return {
+    signedIn: () => ({ client, person }),
+    signal: new AbortController().signal,
+    progress: () => undefined,
+  } as unknown as WorkerContext;
+}
+
+let clinic: Clinic;
+let rita: PhrClient;
+let first: WorkerContext;
+let second: WorkerContext;
+
+beforeAll(async () => {
+  // The pages ask the machine what day it is: that of the network and of its records.
+  vi.setSystemTime(START_MS);
+  clinic = await openClinic();
+  const { network, maria, administrators } = clinic;
+  rita = await admit(network, 'rita', 'researcher', 1);
+  await maria.records.upload({ patient: maria.keys.id, records: readings(8) });
+  [first, second] = administrators.map((one) => contextOf(one)) as [WorkerContext, WorkerContext];
+});
+
+describe("an administrator's calls", () => {
+  it('show who waits with what she said of herself, and whose voice is missing', async () => {
+    const { network } = clinic;
+    const applicant = network.client(network.person('dora'));
+    const profile = {
+      family: 'Quist',
+      given: 'Dora',
+      birthDate: '',
+      sex: '' as const,
+      number: 'LIC-1',
+      speciality: 'Surgery',
+      contact: 'dora@example.org',
+      message: '',
+    };
+    await applicant.people.register({ role: 'doctor', home: network.nodes[0]!.id, profile });
+    const id = toHex(applicant.keys.id);
+    const [waiting] = (await administratorCalls['administrator.queue'](first)).people;
+    expect(waiting).toMatchObject({
+      id,
+      role: 'doctor',
+      approvals: 0,
+      needed: 2,
+      isDecidedByMe: false,
+      profile,
+    });
+    const approve = { id, decision: 'approve', reason: '' } as const;
+    expect(await administratorCalls['administrator.decide'](first, approve)).toMatchObject({ remaining: 1 });
+    const [half] = (await administratorCalls['administrator.queue'](first)).people;
+    expect(half).toMatchObject({ approvals: 1, isDecidedByMe: true });
+    expect(await failure(administratorCalls['administrator.decide'](first, approve))).toBe(
+      'already-decided-by-sender',
+    );
+    expect(await administratorCalls['administrator.decide'](second, approve)).toMatchObject({
+      remaining: 0,
+      state: 'active',
+    });
+    expect((await administratorCalls['administrator.queue'](first)).people).toEqual([]);
+    const detail = await administratorCalls['administrator.person'](first, { id });
+    expect(detail.history.map(({ kind }) => kind)).toEqual([
+      'person.approve',
+      'person.approve',
+      'person.register',
+    ]);
+    // First administrators never applied, so they have no name: role and institution describe them.
+    expect(detail.history.map(({ by }) => by)).toMatchObject([
+      { name: '', role: 'administrator', home: 'institution 0' },
+      { name: '', role: 'administrator', home: 'institution 0' },
+      { name: 'Dora Quist', role: 'doctor', id },
+    ]);
+  });
+
+  it('list the people of the own institution, not of others, and doctors of all', async () => {
+    const { people } = await administratorCalls['administrator.people'](first, { role: '', limit: 50 });
+    const roles = people.map(({ role }) => role).toSorted();
+    expect(roles).toEqual(['administrator', 'administrator', 'doctor', 'doctor', 'patient']);
+    const doctors = await administratorCalls['administrator.doctors'](first);
+    expect(new Set(doctors.map(({ home }) => home)).size).toBe(2);
+  });
+
+  it('refuse an id that is none before anything is asked', async () => {
+    clinic.network.requests.length = 0;
+    for (const id of ['', 'x'.repeat(64), 'AB'.repeat(32)])
+      expect(await failure(administratorCalls['administrator.person'](first, { id }))).toBe('input-invalid');
+    expect(clinic.network.requests).toEqual([]);
+  });
+
+  it('offer for an emergency what the ledger would allow, and nothing else', async () => {
+    const { network, maria, bob } = clinic;
+    const patient = maria.keys.id;
+    await maria.emergencies.optIn({ patient });
+    // Without the list of who else may judge it: a doctor does not wait for that.
+    vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort());
+    await doctorCalls['doctor.request-emergency'](contextOf(bob), {
+      patient: toHex(patient),
+      reason: 'BTG',
+      text: 'at night',
+      hours: 1,
+    });
+    const theirs = contextOf(network.client(network.administrators[1]![0]!, { node: 1 }));
+    const [own] = (await administratorCalls['administrator.emergencies'](theirs, { limit: 50 })).lines;
+    expect(own?.may).toEqual({ countersign: true, end: true, review: false });
+    const [seen] = (await administratorCalls['administrator.emergencies'](first, { limit: 50 })).lines;
+    expect(seen?.may).toEqual({ countersign: false, end: true, review: false });
+    expect([own?.text, seen?.text]).toEqual(['at night', 'at night']);
+    const act = { id: own?.id ?? '', act: 'countersign' } as const;
+    expect(await failure(administratorCalls['administrator.emergency-act'](first, act))).toBe(
+      'other-institution',
+    );
+    await administratorCalls['administrator.emergency-act'](theirs, act);
+    await administratorCalls['administrator.emergency-act'](first, { ...act, act: 'end' });
+    const [mine] = (await administratorCalls['administrator.emergencies'](theirs, { limit: 50 })).lines;
+    expect(mine).toMatchObject({ phase: 'over', may: { review: false } });
+    const [judged] = (await administratorCalls['administrator.emergencies'](first, { limit: 50 })).lines;
+    expect(judged?.may.review).toBe(true);
+  });
+});
+
+describe("an auditor's calls", () => {
+  it('find every event, and those of one kind, person, institution or time', async () => {
+    const auditor = contextOf(clinic.alice);
+    const page = async (filter: Partial<EventFilter>) =>
+      await auditorCalls['auditor.events'](auditor, { filter: { ...EVERYTHING, ...filter }, shown: 1000 });
+    const all = await page({});
+    expect(all.found).toBe(all.total);
+    expect(all.lines).toHaveLength(all.total);
+    expect(all.height).toBe(clinic.network.height);
+    expect(await page({ fromMs: 0 })).toEqual(all);
+    const input = { filter: EVERYTHING, shown: 3 };
+    const newest = await auditorCalls['auditor.events'](auditor, input);
+    expect(newest).toMatchObject({ lines: all.lines.slice(0, 3), found: all.found });
+    const anchors = await page({ groups: ['records'] });
+    expect(new Set(anchors.lines.map(({ kind }) => kind))).toEqual(new Set(['record.anchor']));
+    const maria = toHex(clinic.maria.keys.id);
+    const hers = await page({ concerning: maria.slice(0, 12) });
+    expect(hers.found).toBeGreaterThan(0);
+    expect(hers.found).toBeLessThan(all.total);
+    const { lines, isWithoutRecords } = await page({ concerning: maria });
+    expect(isWithoutRecords).toBe(true);
+    expect(lines).toEqual(
+      hers.lines.filter(({ kind }) => kind !== 'record.anchor' && kind !== 'emergency.confirm'),
+    );
+    expect((await page({ concerning: maria, groups: ['records'] })).found).toBe(
+      hers.lines.filter(({ kind }) => kind === 'record.anchor').length,
+    );
+    expect((await page({ concerning: 'QUÍST dora' })).found).toBe(3);
+    expect((await page({ concerning: 'Dr. Dora Quist' })).found).toBe(3);
+    const signed = await page({ concerning: 'Dora Quist', isSigner: true });
+    expect(signed.lines.map(({ kind }) => kind)).toEqual(['person.register']);
+    expect((await page({ institution: 'institution 3' })).found).toBe(0);
+    expect((await page({ fromMs: clinic.network.timeMs + 1 })).found).toBe(0);
+    expect((await page({ toMs: clinic.network.timeMs + 1 })).found).toBe(all.total);
+  });
+
+  it('write a table with a row for each event, and nothing in it that a spreadsheet would run', async () => {
+    const input = { format: 'csv', filter: EVERYTHING } as const;
+    const { bytes, count } = await auditorCalls['auditor.export'](contextOf(clinic.alice), input);
+    const rows = new TextDecoder().decode(bytes).trimEnd().split('\r\n');
+    expect(rows).toHaveLength(count + 1);
+    expect(rows.filter((row) => /,"Dora Quist"$/i.test(row))).not.toEqual([]);
+    expect(rows.flatMap((row) => row.split(',')).filter((cell) => /^[=+@\t]/.test(cell))).toEqual([]);
+  });
+
+  it('give the list of a patient for as much of her number as the events show', async () => {
+    const proof = (patient: string) =>
+      auditorCalls['auditor.export'](contextOf(clinic.alice), { format: 'proof', patient });
+    const maria = toHex(clinic.maria.keys.id);
+    expect((await proof(maria.slice(0, 8))).name).toBe(`phr-audit-${maria.slice(0, 16)}.phr-audit`);
+    expect(await failure(proof(toHex(clinic.bob.keys.id).slice(0, 8)))).toBe('not-found');
+    expect(await failure(proof(maria.slice(0, 7)))).toBe('input-invalid');
+  });
+
+  it('say of a chain that is too long for a browser how much of it was checked', async () => {
+    const verify = () => auditorCalls['auditor.verify'](contextOf(clinic.alice), undefined);
+    const { isWhole, transactions } = await verify();
+    expect(isWhole).toBe(true);
+    const blocks = clinic.alice.chain.blocks.bind(clinic.alice.chain);
+    vi.spyOn(clinic.alice.chain, 'blocks').mockImplementationOnce(async function* (range) {
+      yield* blocks({ ...range, to: 3 });
+      throw new ClientError('input-invalid', { what: 'a longer chain than a replay keeps' });
+    });
+    const part = await verify();
+    expect([part.isWhole, part.blocks, part.transactions < transactions]).toEqual([false, 3, true]);
+  });
+
+  it('say that the chain does not hold when a node shows another one', async () => {
+    clinic.network.tampering.ledger = ({ block, certificate }) => ({
+      block: block.map((byte, i) => (i === block.length - 5 ? byte ^ 1 : byte)),
+      certificate,
+    });
+    const auditor = contextOf(clinic.network.client(clinic.alice.keys));
+    expect(await failure(auditorCalls['auditor.verify'](auditor, undefined).then(() => 0))).not.toBe(
+      'nothing thrown',
+    );
+    clinic.network.tampering = {};
+  });
+});
+
+describe("a researcher's calls", () => {
+  it('group grants by the study that their purpose names, export under one pseudonym, and count accesses', async () => {
+    const { maria } = clinic;
+    const patient = maria.keys.id;
+    const grant = {
+      patient,
+      delegate: rita.keys.id,
+      categories: ['vital-signs'],
+      months: ['2026-11'],
+      purpose: studyPurpose(STUDY),
+      expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,
+    };
+    await maria.sharing.grant(grant);
+    const context = contextOf(rita);
+    const [study] = await researcherCalls['researcher.studies'](context, undefined);
+    expect(study).toMatchObject({ ...STUDY, code: 'HRESCH' });
+    expect(study?.shared).toMatchObject([
+      { state: 'live', categories: ['vital-signs'], months: ['2026-11'] },
+    ]);
+    const made = await researcherCalls['researcher.export'](context, { protocol: STUDY.protocol });
+    expect(made).toMatchObject({ opened: 8, written: 8, refused: 0, k: 0, persons: 0 });
+    const resources = new TextDecoder()
+      .decode(made.bytes)
+      .trimEnd()
+      .split('\n')
+      .map((line): unknown => JSON.parse(line));
+    expect(resources.flatMap((one) => safeHarborFindings(one))).toEqual([]);
+    const subjects = resources.map((one) => (one as { subject: { reference: string } }).subject.reference);
+    expect(new Set(subjects).size).toBe(1);
+    expect(subjects[0]).not.toContain(toHex(patient));
+    const { lines } = await researcherCalls['researcher.accesses'](context, { limit: 50 });
+    expect(lines.map(({ kind, protocol }) => [kind, protocol])).toEqual([
+      ['access.request', STUDY.protocol],
+      ['access.search', STUDY.protocol],
+    ]);
+    expect(await failure(researcherCalls['researcher.export'](context, { protocol: 'OTHER-1' }))).toBe(
+      'no-access',
+    );
+  });
+
+  it('ask with the study in front, and read the reason of a refusal', async () => {
+    const { maria } = clinic;
+    const context = contextOf(rita);
+    const asked = { patient: toHex(maria.keys.id), to: '', ...STUDY, message: 'Please share.' };
+    await researcherCalls['researcher.ask'](context, asked);
+    const [request] = await maria.sharing.requests();
+    expect(await maria.sharing.message(request!)).toBe('HRESCH PHR-2026-014 Heart rate: Please share.');
+    await maria.sharing.refuseRequest(request!, 'Not now.');
+    const [sent] = await researcherCalls['researcher.requests'](context, undefined);
+    expect(sent).toMatchObject({ state: 'refused', refusal: 'Not now.', isPatient: true });
+    expect(await failure(researcherCalls['researcher.ask'](context, { ...asked, protocol: 'none' }))).toBe(
+      'input-invalid',
+    );
+  });
+});
+
+describe('the study of a request', () => {
+  it('is shown to the patient, and the share that answers stands under it for both', async () => {
+    const [researcher, patient] = [contextOf(rita), contextOf(clinic.maria, 'patient')];
+    const study = { protocol: 'PHR-2026-015', title: 'Sleep' };
+    const asked = {
+      patient: toHex(clinic.maria.keys.id),
+      to: '',
+      ...study,
+      message: 'One thing: your pulse.',
+    };
+    await researcherCalls['researcher.ask'](researcher, asked);
+    const open = (await clinic.maria.sharing.requests()).find(({ status }) => status === 'open');
+    const request = toHex(open!.id);
+    expect(await patientCalls['patient.request'](patient, { id: request })).toMatchObject({
+      study,
+      message: asked.message,
+    });
+    const { grant } = await patientCalls['patient.share'](patient, {
+      ...sharedWith(await patientCalls['patient.recipients'](patient), toHex(rita.keys.id)),
+      categories: ['vital-signs'],
+      months: ['2026-11'],
+      expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,
+      message: '',
+      request,
+    });
+    const studies = await researcherCalls['researcher.studies'](researcher, undefined);
+    expect(studies.find(({ protocol }) => protocol === study.protocol)).toMatchObject({
+      ...study,
+      shared: [{ grant }],
+    });
+    const shares = await patientCalls['patient.grants'](patient);
+    expect(shares.find(({ id }) => id === grant)).toMatchObject({ study, purpose: 'HRESCH' });
+  });
+
+  it.each(['Please: share.', 'HRESCH none: share.', `HRESCH PHR-1 ${'long '.repeat(20)}title: share.`])(
+    'is none in "%s", which stays whole',
+    (message) => expect(studyAndMessage(message)).toEqual({ study: null, message }),
+  );
+});
+
+it('a list of cards gives each account once, however it is written, and names the lines that hold none', () => {
+  const [a = '', b = '', c = '', d = ''] = ['a1', 'b2', 'c3', 'd4'].map((pair) => pair.repeat(32));
+  const lines = [
+    `https://north.example/doctor/requests/new?patient=${a}\r`,
+    '',
+    `Ada\t${b.toUpperCase()};${c}`,
+    d.replaceAll(/.{8}/g, '$& '),
+    a,
+    b.slice(1),
+    `${c}0`,
+  ];
+  expect(cardsIn(lines.join('\n'))).toEqual({ patients: [a, b, c, d], wrongLines: [6, 7] });
+});
+
+describe('who has read how much', () => {
+  it('counts patients and records of each reader, and marks who reads far more than others', async () => {
+    const { network, alice, administrators } = await openClinic();
+    const [office] = administrators;
+    const patients = [];
+    for (let i = 0; i < 7; i++) patients.push(await admit(network, `patient ${i}`, 'patient'));
+    const others = [];
+    for (const name of ['dora', 'emil']) others.push(await admit(network, name, 'doctor'));
+    const readBy = async (doctor: PhrClient, read: readonly PhrClient[]): Promise<void> => {
+      for (const { keys, records, care } of read) {
+        await records.upload({ patient: keys.id, records: readings(1) });
+        await office!.care.assign(keys.id, doctor.keys.id);
+        await care.acceptAssignment(doctor.keys.id);
+        const init = { patient: keys.id, categories: ['vital-signs'], keywords: '*' };
+        await doctor.records.openAll((await doctor.records.search(init)).hits);
+      }
+    };
+    await readBy(alice, patients);
+    for (const one of others) await readBy(one, patients.slice(0, 1));
+    const auditor = await admit(network, 'ada', 'auditor');
+    const { people } = await auditorCalls['auditor.activity'](contextOf(auditor), undefined);
+    expect(people.map(({ patients: many, standsOut }) => [many, standsOut])).toEqual([
+      [7, true],
+      [1, false],
+      [1, false],
+    ]);
+    expect(people[0]?.records).toBe(7);
+  });
+});

@@ -1,0 +1,194 @@
+import { afterEach, expect, it, vi } from 'vitest';
+import { derivePersonKeys, toHex } from '#crypto';
+import { decodeTransaction, signKeyChange } from '#consensus/ledger';
+import { keysUnderId } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
+import { renewKeysLater } from '../../../../dashboard/app/worker/account/key-renewal.ts';
+import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
+import { concernsIn } from '../../../../node/services/notification-targets.ts';
+import { contextOf } from '../../../bench/dashboard/worker-context.ts';
+import { admit, everything, failure, openClinic, readings } from '../../sdk/support/clinic.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const { 'account.alerts': list, 'account.alert-count': count, 'account.decide': decide } = alertCalls;
+const alertsOf = async (who: WorkerContext) => (await list(who)).alerts;
+
+afterEach(() => vi.useRealTimers());
+
+/** Maria with five records, her doctor Alice, Gwen whom the office may appoint, and Bob who has no part in it. */
+async function openScene(rules?: number) {
+  const clinic = await openClinic(rules);
+  const { network, maria, alice, bob } = clinic;
+  const [one, two] = clinic.administrators as [PhrClient, PhrClient];
+  const { id } = maria.keys;
+  vi.setSystemTime(network.timeMs);
+  await maria.records.upload({ patient: id, records: readings(5) });
+  const gwen = await admit(network, 'gwen', 'patient');
+  const names = new Map(
+    Object.entries({ maria, alice, bob, gwen }).map(([name, { keys }]) => [toHex(keys.id), name]),
+  );
+  return {
+    ...clinic,
+    one,
+    two,
+    gwen,
+    id,
+    person: toHex(id),
+    guardian: toHex(gwen.keys.id),
+    her: contextOf(maria, 'patient'),
+    doctor: contextOf(alice),
+    pass(days: number): void {
+      network.timeMs += days * DAY_MS;
+      vi.setSystemTime(network.timeMs);
+    },
+    async appoint({ keys }: PhrClient, days = 90): Promise<void> {
+      await one.guardians.propose({
+        patient: id,
+        guardian: keys.id,
+        untilMs: network.timeMs + days * DAY_MS,
+      });
+      await two.guardians.confirm(id, keys.id);
+    },
+    /** Returns the client of whoever holds the new keys. */
+    async startRecovery(): Promise<PhrClient> {
+      const { backend, chainId } = network;
+      const keys = derivePersonKeys(backend, backend.random(32));
+      const signature = signKeyChange(backend, chainId, id, keys.publicKeys, keys.sign.secretKey);
+      await one.recoveries.start({ person: id, keys: keys.publicKeys, signature });
+      return network.client(keysUnderId(keys, id));
+    },
+    /** Who gets an urgent mail about the newest block. */
+    mailed: () =>
+      concernsIn(network.chain.at(-1)!.block, {
+        nodeId: one.nodeId,
+        get: (key) => network.state.get(key),
+        decode: decodeTransaction,
+      }).flatMap(({ kind, people }) => (kind === 'alert' ? people.map((to) => names.get(toHex(to))) : [])),
+    async opened(client: PhrClient): Promise<number> {
+      const { categories } = await client.care.fetchKeys(id).catch(() => ({ categories: [] }));
+      if (categories.length === 0) return 0;
+      const { hits } = await client.records.search({ ...everything(id), keywords: '*' });
+      return (await client.records.openAll(hits)).length;
+    },
+  };
+}
+
+/** Runs what the worker does by itself after a sign-in, until it has renewed the patient's keys. */
+async function signInAndWait(client: PhrClient, role: string, patient: Uint8Array): Promise<void> {
+  const renewKeys = vi.spyOn(client.care, 'renewKeys');
+  vi.spyOn(client.account, 'strengthenPassphrase').mockResolvedValue(undefined as never);
+  const timer = vi
+    .spyOn(globalThis, 'setTimeout')
+    .mockImplementationOnce(((run: () => void) => run()) as never);
+  const account = { view: { kind: 'signed-in' }, signedIn: { client, person: { role, state: 'active' } } };
+  renewKeysLater({ account } as unknown as WorkerContext);
+  timer.mockRestore();
+  await vi.waitFor(() => expect(renewKeys).toHaveBeenLastCalledWith(patient), 10_000);
+  await renewKeys.mock.results.at(-1)!.value;
+}
+
+it('signing in gives a guardian no keys; the patient’s acceptance does', async () => {
+  const scene = await openScene();
+  const { network, maria, alice, gwen, her, id, person, guardian } = scene;
+  await scene.appoint(gwen);
+  expect(scene.mailed()).toEqual(['maria', 'alice']);
+  expect(await alertsOf(her)).toMatchObject([
+    { kind: 'guardianship', guardian, state: 'waiting', mayAccept: true, mayObject: true },
+  ]);
+  // A second guardianship runs out, which makes the next sign-in start a generation.
+  await scene.appoint(await admit(network, 'brief', 'patient'), 7.5);
+  scene.pass(8);
+  await admit(network, 'anybody', 'patient');
+  const { height } = await maria.head();
+  await signInAndWait(network.client(maria.keys), 'patient', id);
+  await signInAndWait(network.client(alice.keys), 'doctor', id);
+  expect((await maria.head()).height).toBeGreaterThan(height);
+  expect(await scene.opened(gwen)).toBe(0);
+  expect(await alertsOf(scene.doctor)).toMatchObject([{ state: 'active', mayAccept: true, mayObject: true }]);
+
+  await decide(her, { act: 'accept-guardian', person, guardian });
+  expect(await scene.opened(gwen)).toBeGreaterThanOrEqual(5);
+  expect([await count(her), await count(scene.doctor)]).toEqual([0, 0]);
+});
+
+it('offers only what the earlier rules allow', async () => {
+  const scene = await openScene(3);
+  await scene.appoint(scene.gwen);
+  for (const who of [scene.her, scene.doctor])
+    expect(await alertsOf(who)).toMatchObject([{ state: 'active', mayAccept: true, mayObject: false }]);
+});
+
+it('tells the patient, her doctor and her guardian of a recovery, and each can stop it', async () => {
+  const scene = await openScene();
+  const { gwen, her, doctor, person, guardian } = scene;
+  await scene.appoint(gwen);
+  await decide(doctor, { act: 'vouch-guardian', person, guardian });
+  const objectors = [her, doctor, contextOf(gwen, 'patient')];
+  const told = async () => await Promise.all([...objectors, contextOf(scene.bob)].map(count));
+  for (const who of objectors) {
+    await scene.startRecovery();
+    expect([await told(), scene.mailed()]).toEqual([
+      [1, 1, 1, 0],
+      ['maria', 'gwen', 'alice'],
+    ]);
+    await decide(who, { act: 'stop-recovery', person });
+    expect([await told(), scene.mailed()]).toEqual([[0, 0, 0, 0], []]);
+  }
+});
+
+it('lets a suspended patient hold a recovery, and gives the new keys nothing until her doctor chooses to', async () => {
+  const scene = await openScene();
+  const { network, one, two, her, doctor, id, person } = scene;
+  await one.people.suspend(id);
+  expect(scene.mailed()).toEqual(['maria', 'alice']);
+  expect(await alertsOf(doctor)).toMatchObject([{ kind: 'suspension', person }]);
+  const recovered = await scene.startRecovery();
+  expect(await alertsOf(her)).toMatchObject([{ kind: 'recovery', objection: 'hold', mayEndorse: false }]);
+  await decide(her, { act: 'hold-recovery', person });
+  expect(scene.mailed()).toEqual(['alice']);
+  scene.pass(8);
+  expect(await alertsOf(doctor)).toMatchObject([{ state: 'disputed', objection: 'stop', mayEndorse: true }]);
+  const office = contextOf(one, 'administrator');
+  expect(await administratorCalls['administrator.recoveries'](office)).toMatchObject([{ isDisputed: true }]);
+
+  const find = administratorCalls['administrator.disputed-recovery'];
+  const outsider = contextOf(network.client(network.administrators[1]![0]!, { node: 1 }), 'administrator');
+  expect(await find(office, { person })).toBeNull();
+  const { key } = (await find(outsider, { person }))!;
+  expect(await failure(decide(outsider, { act: 'endorse-recovery', person, key: person }))).toBe('not-found');
+  await decide(outsider, { act: 'endorse-recovery', person, key });
+  await two.recoveries.finish(id);
+  await one.people.reinstate(id);
+
+  await signInAndWait(network.client(scene.alice.keys), 'doctor', id);
+  expect(await doctorCalls['doctor.patients'](doctor)).toMatchObject([{ isSealedOut: true }]);
+  expect(await scene.opened(recovered)).toBe(0);
+  await doctorCalls['doctor.give-keys'](doctor, { patient: person });
+  expect(await scene.opened(recovered)).toBe(5);
+  expect(await doctorCalls['doctor.patients'](doctor)).toMatchObject([{ isSealedOut: false }]);
+});
+
+it('shows a requested erasure to a dismissed doctor, who cancels it; an unopposed one is completed', async () => {
+  const scene = await openScene();
+  const { gwen, one, doctor, id, person, guardian } = scene;
+  const his = contextOf(gwen, 'patient');
+  await scene.appoint(gwen);
+  scene.pass(8);
+  await one.care.endAssignment(id, scene.alice.keys.id);
+  await decide(his, { act: 'request-erasure', person });
+  expect(scene.mailed()).toEqual(['maria', 'alice']);
+  expect(await alertsOf(doctor)).toMatchObject([{ kind: 'erasure', by: guardian, records: null }]);
+  await decide(doctor, { act: 'cancel-erasure', person });
+  expect(await alertsOf(his)).toEqual([]);
+
+  await decide(his, { act: 'request-erasure', person });
+  expect([await count(his), await alertsOf(his)]).toMatchObject([0, [{ mayComplete: false }]]);
+  scene.pass(8);
+  expect([await count(his), await alertsOf(his)]).toMatchObject([1, [{ mayComplete: true }]]);
+  await decide(his, { act: 'complete-erasure', person, records: null });
+  expect(await one.people.find(id)).toMatchObject({ status: 'revoked' });
+  expect(await alertsOf(his)).toEqual([]);
+});

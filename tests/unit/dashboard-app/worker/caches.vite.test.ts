@@ -1,0 +1,225 @@
+import { expect, it, vi } from 'vitest';
+import { draftKeys, toHex, utf8, wipe } from '#crypto';
+import type { PersonKeys } from '#crypto';
+import { createClient } from '#client/sdk';
+import type { OpenedRecord, PhrClient } from '#client/sdk';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
+import { draftCalls } from '../../../../dashboard/app/worker/browser-store/drafts.ts';
+import type { HoldsView } from '../../../../dashboard/app/worker/record/key-information.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import type { DoctorHome } from '../../../../dashboard/app/worker/doctor/home.ts';
+import type { KeptKeyring } from '../../../../dashboard/app/worker/browser-store/database.ts';
+import { keptKeyrings } from '../../../../dashboard/app/worker/cache/keyring-cache.ts';
+import { openClinic, readings } from '../../sdk/support/clinic.ts';
+import { START_MS } from '../../sdk/support/fake-network.ts';
+import type { FakeNetwork } from '../../sdk/support/fake-network.ts';
+import { until } from '../../../until.ts';
+
+const rows = vi.hoisted(() => new Map<string, KeptKeyring>());
+vi.mock('../../../../dashboard/app/worker/browser-store/database.ts', () => ({
+  ask: (_store: string, _mode: string, request: (objects: object) => unknown) =>
+    Promise.resolve(
+      request({
+        put: (one: KeptKeyring) => rows.set(one.slot, one),
+        delete: (slot: string) => void rows.delete(slot),
+        index: () => ({ getAll: (owner: string) => [...rows.values()].filter((one) => one.owner === owner) }),
+      }),
+    ),
+}));
+
+const dropKeyrings = ({ root, id }: PersonKeys) =>
+  draftCalls['draft.drop-all']({} as WorkerContext, { owner: toHex(draftKeys(root, id).owner) });
+
+/** What the node keeps for the next device: of one person here, whose session says who asks. */
+const atNode = new Map<string, string>();
+const withViews =
+  (network: FakeNetwork): typeof fetch =>
+  async (input, init) => {
+    const url = input as string;
+    const [, view] = /\/views(?:\/([0-9a-f]{64}))?$/.exec(url) ?? [];
+    if (view !== undefined) return Response.json({ box: atNode.get(view) ?? null });
+    if (!url.endsWith('/views')) return await network.fetchOf()(input, init);
+    const body = JSON.parse(init?.body as string) as { view: string; box: string };
+    atNode.set(body.view, body.box);
+    return new Response(null, { status: 204 });
+  };
+
+/** A client that keeps what a browser would. */
+const browser = (network: FakeNetwork, keys: PersonKeys): PhrClient =>
+  createClient({
+    baseUrl: 'http://node.test',
+    genesis: network.genesisBytes,
+    nodeId: toHex(network.nodes[0]!.id),
+    backend: network.backend,
+    keys,
+    fetch: withViews(network),
+    clock: { now: () => network.timeMs },
+    keptKeyrings: () => Promise.resolve(keptKeyrings(keys)),
+  });
+
+it('a doctor’s second visit opens no keyring again, and what the browser keeps opens for her alone', async () => {
+  const { network, maria, alice, bob } = await openClinic();
+  const patient = maria.keys.id;
+  await maria.records.upload({ patient, records: readings(3, START_MS) });
+  const visit = async (
+    keys = network.person('alice'),
+  ): Promise<[PhrClient, hits: number, fetched: number]> => {
+    const client = browser(network, keys);
+    const before = network.requests.length;
+    const { hits } = await client.records.search({ patient, categories: ['vital-signs'], keywords: '*' });
+    const fetched = network.requests.slice(before).filter(({ path }) => path.startsWith('/store/'));
+    return [client, hits.length, fetched.length];
+  };
+
+  const [first, ...found] = await visit();
+  expect(found).toEqual([3, 1]);
+  await until(() => expect(rows.size).toBe(1));
+  expect((await visit()).slice(1)).toEqual([3, 0]);
+
+  const [[slot, kept]] = [...rows] as [[string, KeptKeyring]];
+  const { seed } = first.vault.keyrings[0]!.seeds[0]!;
+  expect(toHex(kept.box)).not.toContain(toHex(seed));
+  // Under another account, and in the place of another box, it is none.
+  rows.set(slot, { ...kept, box: kept.box.with(40, (kept.box[40] ?? 0) ^ 1) });
+  expect((await visit()).slice(1)).toEqual([3, 1]);
+  await dropKeyrings(bob.keys);
+  expect(rows.size).toBe(1);
+  await dropKeyrings(alice.keys);
+  expect(rows.size).toBe(0);
+
+  // What was made of a record is kept as well: the patient's list says when it was opened for that.
+  const read = vi.fn(([one]: readonly OpenedRecord[]) => Promise.resolve(one!.resource.slice(0, 9)));
+  const look = async (): Promise<Uint8Array> => {
+    const [client] = await visit();
+    const init = { patient, categories: ['vital-signs'], keywords: '*' };
+    const [hit] = (await client.records.search(init)).hits;
+    return await client.records.digest([hit!], read);
+  };
+  const seen = await look();
+  await until(() => expect(rows.size).toBe(2));
+  expect([await look(), read.mock.calls.length]).toEqual([seen, 1]);
+  const { lines } = await maria.audit.whoHasSeen(patient);
+  expect(lines.filter(({ action }) => action === 'open')).toHaveLength(1);
+  await dropKeyrings(alice.keys);
+  expect(rows.size).toBe(0);
+
+  // What a lock has overwritten seals nothing.
+  const keys = network.person('alice');
+  const keeper = keptKeyrings(keys);
+  wipe(keys.root);
+  await keeper.keep('box', seed);
+  expect(rows.size).toBe(0);
+});
+
+/** All that a doctor's home says, from the first word on. */
+async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
+  const client = browser(network, network.person('alice'));
+  const views: DoctorHome[] = [];
+  const context = {
+    signedIn: () => ({ client }),
+    signal: new AbortController().signal,
+    progress: () => undefined,
+    part: (view: DoctorHome) => views.push(view),
+  } as unknown as WorkerContext;
+  views.push(await doctorCalls['doctor.home'](context));
+  return views;
+}
+
+it('a doctor’s home says first who waits, and on the next visit shows her list as it was', async () => {
+  rows.clear();
+  const { network } = await openClinic();
+  const visit = async (): Promise<[patients: number | undefined, isLooking: boolean][]> =>
+    (await homeOf(network)).map(({ work, isLooking }) => [work?.length, isLooking]);
+  expect(await visit()).toEqual([
+    [undefined, true],
+    [1, false],
+  ]);
+  // Before what waits is counted, and with it.
+  const whole = [
+    [1, true],
+    [1, true],
+    [1, false],
+  ];
+  await until(async () => expect(await visit()).toEqual(whole));
+  // A new device has it from the node, which can not read it.
+  rows.clear();
+  await until(async () => expect(await visit()).toEqual(whole));
+  // What is damaged there is as if there were none.
+  rows.clear();
+  for (const [view, box] of atNode) atNode.set(view, `A${box.slice(1)}`.replace(/^AA/, 'BA'));
+  expect((await visit())[0]).toEqual([undefined, true]);
+});
+
+it('a patient’s key information is there at once while nothing has changed, and is read again when something has', async () => {
+  rows.clear();
+  atNode.clear();
+  const { network } = await openClinic();
+  // The stored page is valid for one calendar day, so the clock must not pass midnight.
+  vi.setSystemTime(network.timeMs);
+  const keys = network.person('maria');
+  const write = async (text: string): Promise<void> => {
+    const resource = utf8(JSON.stringify({ resourceType: 'AllergyIntolerance', code: { text } }));
+    const keywords = ['type:AllergyIntolerance'];
+    const record = { resource, category: 'allergy', month: 'all', keywords };
+    await browser(network, keys).records.upload({ patient: keys.id, records: [record] });
+  };
+  /** What the page says from the first word on, and whether the log was read for it. */
+  const visit = async (): Promise<[said: string[], isRead: boolean]> => {
+    const client = browser(network, keys);
+    const views: HoldsView[] = [];
+    const context = {
+      signedIn: () => ({ client, person: { role: 'patient' } }),
+      signal: new AbortController().signal,
+      progress: () => undefined,
+      part: (view: HoldsView) => views.push(view),
+    } as unknown as WorkerContext;
+    const before = network.requests.length;
+    views.push(await recordCalls['record.holds'](context, { patient: '' }));
+    const isRead = network.requests.slice(before).some(({ path }) => path === '/log');
+    const allergies = ({ sections }: HoldsView): string => {
+      const found = sections.find(({ section }) => section === 'allergies');
+      return found?.gap ?? JSON.stringify(found?.lines.map(({ text }) => text));
+    };
+    return [views.map((view) => (/Penicillin|Latex/.exec(allergies(view)) ?? [allergies(view)])[0]), isRead];
+  };
+  await write('Penicillin');
+  expect(await visit()).toEqual([['coming', 'Penicillin'], true]);
+  const same = [['Penicillin', 'Penicillin'], false];
+  await until(async () => expect(await visit()).toEqual(same));
+  rows.clear();
+  expect(await visit()).toEqual(same);
+  await write('Latex');
+  const [said, isRead] = await visit();
+  expect([said.length, isRead]).toEqual([2, true]);
+  expect(said[0]).toBe('Penicillin');
+});
+
+it('a doctor’s home looks only at records in which something has changed, or is new no more', async () => {
+  rows.clear();
+  const { network, maria } = await openClinic();
+  vi.setSystemTime(network.timeMs);
+  const patient = maria.keys.id;
+  const name = utf8('{"resourceType":"Patient","name":[{"family":"Keller"}]}');
+  const who = { resource: name, category: 'demographics', month: 'all', keywords: ['type:Patient'] };
+  await maria.records.upload({ patient, records: [who, ...readings(3, network.timeMs)] });
+  const visit = async (): Promise<[name: string | undefined, fresh: number | undefined, looks: number]> => {
+    const before = network.requests.length;
+    const line = (await homeOf(network)).at(-1)?.work?.[0];
+    const looks = network.requests.slice(before).filter(({ path }) => path === '/log').length;
+    return [line?.person.name, line?.fresh, looks];
+  };
+  expect(await visit()).toEqual(['KELLER', 4, expect.any(Number)]);
+  // Her own look at the name stands in the list of the patient.
+  await until(async () => expect(await visit()).toEqual(['KELLER', 4, 0]));
+
+  await maria.records.upload({ patient, records: readings(2, network.timeMs, 2) });
+  const [, fresh, looks] = await visit();
+  expect([fresh, looks > 0]).toEqual([6, true]);
+  expect(await visit()).toEqual(['KELLER', 6, 0]);
+
+  network.timeMs += 8 * 24 * 3_600_000;
+  vi.setSystemTime(network.timeMs);
+  expect((await visit())[1]).toBe(0);
+  vi.useRealTimers();
+});

@@ -1,0 +1,76 @@
+import { expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
+import { keepReadMarks, readMarks } from '../../../../dashboard/app/worker/browser-store/read-marks.ts';
+import { keepView, lastView } from '../../../../dashboard/app/worker/cache/view-cache.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { contextOf } from '../../../bench/dashboard/worker-context.ts';
+import { NOVEMBER, openClinic, readings } from '../../sdk/support/clinic.ts';
+
+it('a request that went to her doctor is in her list, and does not wait for her', async () => {
+  const { maria, alice, bob } = await openClinic();
+  const patient = maria.keys.id;
+  await bob.sharing.requestAccess({ patient, to: alice.keys.id, message: 'Allergies, please.' });
+  const her = contextOf(maria, 'patient');
+  const { lines } = await patientCalls['patient.requests'](her, { limit: 10 });
+  expect(lines).toMatchObject([{ from: toHex(bob.keys.id), asked: { id: toHex(alice.keys.id) } }]);
+  expect((await patientCalls['patient.home'](her)).requests).toBe(0);
+  // Her doctor has it in sight while she answers.
+  const asked = await patientCalls['patient.request'](contextOf(alice, 'doctor'), { id: lines[0]!.id });
+  expect(asked.message).toBe('Allergies, please.');
+});
+
+it('after the patient has taken a share back, her doctor’s entries still reach the emergency summary', async () => {
+  const { network, maria, alice, bob } = await openClinic();
+  vi.setSystemTime(network.timeMs);
+  const [her, patient] = [contextOf(maria, 'patient'), maria.keys.id];
+  await maria.records.upload({ patient, records: readings(2) });
+  await patientCalls['patient.emergency-in'](her);
+  const deposit = await maria.emergencies.deposit(patient);
+  const { grant } = await maria.sharing.grant({
+    patient,
+    delegate: bob.keys.id,
+    categories: ['vital-signs'],
+    months: [NOVEMBER],
+    purpose: 'TREAT',
+    expiresAtMs: network.timeMs + 86_400_000,
+  });
+  await patientCalls['patient.revoke'](her, { grant: toHex(grant) });
+  expect((await maria.emergencies.deposit(patient))?.height).toBeGreaterThan(deposit!.height);
+  await alice.care.renewKeys(patient);
+  const doctor = contextOf(alice, 'doctor');
+  expect(await entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) })).toBe(false);
+});
+
+async function twoDevices() {
+  const { network, maria } = await openClinic();
+  const next = network.client(maria.keys);
+  const atNode = new Map<string, Uint8Array>();
+  vi.spyOn(maria.account, 'keepView').mockImplementation(async (name, view) => void atNode.set(name, view));
+  vi.spyOn(next.account, 'lastView').mockImplementation(async (name) => atNode.get(name));
+  return { maria, next };
+}
+
+it('a page that was kept is the same on the next device, curves and open ranges too', async () => {
+  const { maria, next } = await twoDevices();
+  const course = { values: Float64Array.of(4.2, Number.NaN), isEntered: Uint8Array.of(0, 1) };
+  const page = {
+    results: [{ course, usual: [Number.NEGATIVE_INFINITY, 5], text: '{"$":"bytes"}' }],
+    proof: null,
+  };
+  keepView(maria, 'page', page);
+  expect(await lastView(next, 'page')).toStrictEqual(page);
+});
+
+it('what was read on one device is read on the next', async () => {
+  const { maria, next } = await twoDevices();
+  const mark = { records: 3, unread: 0, newestMs: 1 };
+  await keepReadMarks(
+    maria,
+    new Map(Object.entries({ a: { ...mark, height: 7 }, b: { ...mark, height: 0 } })),
+  );
+  // What came since is counted anew.
+  expect([...(await readMarks(next))]).toEqual([
+    ['a', { height: 7, records: -1, unread: 0, newestMs: null }],
+  ]);
+});

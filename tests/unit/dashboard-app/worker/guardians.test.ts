@@ -1,0 +1,124 @@
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { admit, failure, openClinic, readings } from '../../sdk/support/clinic.ts';
+import type { Clinic } from '../../sdk/support/clinic.ts';
+import { START_MS } from '../../sdk/support/fake-network.ts';
+
+const DAY_MS = 24 * 3_600_000;
+
+function contextOf(client: PhrClient): WorkerContext {
+  const person = { id: toHex(client.keys.id), role: 'patient', state: 'active', name: '' } as const;
+  return {
+    signedIn: () => ({ client, person }),
+    signal: new AbortController().signal,
+    progress: () => undefined,
+  } as unknown as WorkerContext;
+}
+
+let clinic: Clinic;
+let [maria, gwen, first, second]: WorkerContext[] = [];
+let [patient, guardian] = ['', ''];
+const of = (context: WorkerContext | undefined): WorkerContext => {
+  if (context === undefined) throw new Error('nobody');
+  return context;
+};
+const pair = () => ({ patient, guardian });
+const office = async (who = first) => await administratorCalls['administrator.guardianships'](of(who));
+const act = async (who: WorkerContext | undefined, what: 'confirm' | 'end') =>
+  await administratorCalls['administrator.guardian-act'](of(who), { act: what, ...pair() });
+const propose = async () =>
+  await administratorCalls['administrator.guardian-act'](of(first), {
+    act: 'propose',
+    ...pair(),
+    untilMs: clinic.network.timeMs + 90 * DAY_MS,
+  });
+const viewOf = async (who: WorkerContext | undefined) => await patientCalls['patient.guardians'](of(who));
+const decide = async (who: WorkerContext | undefined, what: `${'accept' | 'vouch' | 'end'}-guardian`) =>
+  await alertCalls['account.decide'](of(who), { act: what, person: patient, guardian });
+const open = async () => await recordCalls['record.list'](of(gwen), { patient, count: 60 });
+const newest = async () => await recordCalls['record.newest'](of(gwen), { patient, count: 60 });
+
+beforeAll(async () => {
+  // The pages ask the machine what day it is: that of the network and of its records.
+  vi.setSystemTime(START_MS);
+  clinic = await openClinic();
+  const { network, maria: owner, administrators } = clinic;
+  await owner.records.upload({ patient: owner.keys.id, records: readings(4) });
+  const acting = await admit(network, 'gwen', 'patient', 1);
+  [maria, gwen, first, second] = [owner, acting, ...administrators].map(contextOf);
+  [patient, guardian] = [toHex(owner.keys.id), toHex(acting.keys.id)];
+});
+
+describe('a guardian on the pages', () => {
+  it('is proposed by one administrator, refused by the patient, and proposed again', async () => {
+    await propose();
+    expect((await office()).lines).toMatchObject([{ ...pair(), state: 'proposed', isProposedByMe: true }]);
+    expect((await office(second)).lines).toMatchObject([{ isProposedByMe: false }]);
+    expect(await failure(act(first, 'confirm'))).toBe('already-decided-by-sender');
+    expect((await viewOf(gwen)).wards).toMatchObject([{ patient, state: 'proposed', hasKeys: false }]);
+    await decide(maria, 'end-guardian');
+    expect((await viewOf(maria)).guardians).toMatchObject([{ guardian, state: 'ended' }]);
+    await propose();
+    expect((await viewOf(gwen)).wards).toHaveLength(1);
+    expect(await failure(open())).toBe('no-access');
+  });
+
+  it('opens nothing before the keys are sealed to him, and then what is in the record, with a line in her list', async () => {
+    await act(second, 'confirm');
+    const waiting = {
+      state: 'waiting',
+      fromMs: expect.closeTo(clinic.network.timeMs + 7 * DAY_MS, -5) as number,
+    };
+    expect((await viewOf(maria)).guardians).toMatchObject([{ ...waiting, keys: 'none', mayEnd: true }]);
+    expect((await office()).lines).toMatchObject([waiting]);
+    expect(await failure(open())).toBe('no-access');
+    // A patient who cannot decide cannot give keys either, so her doctor vouches for the guardian.
+    await decide(contextOf(clinic.alice), 'vouch-guardian');
+    expect((await viewOf(maria)).guardians).toMatchObject([
+      { state: 'active', keys: 'newest', mayEnd: false },
+    ]);
+    expect(await failure(decide(maria, 'end-guardian'))).toBe('not-permitted');
+    expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'active', hasKeys: true }]);
+    const { lines, isComplete } = await open();
+    expect(isComplete).toBe(true);
+    expect(lines.length).toBeGreaterThan(0);
+    expect(await newest()).toEqual(lines);
+    const { lines: seen } = await clinic.maria.audit.whoHasSeen(clinic.maria.keys.id);
+    expect(seen.some(({ actor, kind }) => toHex(actor) === guardian && kind === 'access.report')).toBe(true);
+  });
+
+  it('opens nothing on the pages once it is ended, and nothing that is written after new keys', async () => {
+    await patientCalls['patient.end-ward'](of(gwen), { patient });
+    expect(await failure(open())).toBe('no-access');
+    expect(await failure(newest())).toBe('no-access');
+    // He still has what was sealed to him: the page says so, until there are new keys.
+    expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'newest' }]);
+    await patientCalls['patient.renew-keys'](of(maria));
+    expect((await viewOf(maria)).guardians).toMatchObject([{ state: 'ended', keys: 'older' }]);
+  });
+
+  it('is over by time alone, and a guardian whom nobody knows is not proposed', async () => {
+    await propose();
+    await act(second, 'confirm');
+    // The keys from the earlier guardianship do not count.
+    expect((await viewOf(maria)).guardians).toMatchObject([{ keys: 'none' }]);
+    await decide(maria, 'accept-guardian');
+    expect((await open()).lines.length).toBeGreaterThan(0);
+    clinic.network.timeMs += 91 * DAY_MS;
+    // A block of now.
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: readings(1) });
+    expect((await viewOf(gwen)).wards).toMatchObject([{ state: 'over' }]);
+    expect((await office()).lines).toMatchObject([{ state: 'over' }]);
+    expect(await failure(open())).toBe('no-access');
+    const unknown = { act: 'propose', patient, guardian: 'ab'.repeat(32), untilMs: 0 } as const;
+    expect(await failure(administratorCalls['administrator.guardian-act'](of(first), unknown))).toBe(
+      'not-found',
+    );
+  });
+});

@@ -1,0 +1,164 @@
+import { expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import type { PhrClient, Profile } from '#client/sdk';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import { EXAMPLE_TABLE } from '../../../../dashboard/app/pages/patient/import/example-csv.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
+import { contextOf as doctorContextOf } from '../../../bench/dashboard/worker-context.ts';
+import { openClinic } from '../../sdk/support/clinic.ts';
+
+const contextOf = (client: PhrClient) =>
+  ({
+    signedIn: () => ({ client, person: { id: toHex(client.keys.id), role: 'patient', name: '' } }),
+    signal: new AbortController().signal,
+    progress: () => undefined,
+  }) as unknown as WorkerContext;
+
+it('the page stores what stands before a break, says where it is, and takes the rest from the whole file', async () => {
+  const { maria: client } = await openClinic();
+  const context = contextOf(client);
+  const condition = (id: number) => ({
+    resourceType: 'Condition',
+    id: `c${id}`,
+    code: { text: `Illness ${id}` },
+  });
+  const entry = Array.from({ length: 40 }, (_, i) => ({ resource: condition(i) }));
+  const whole = JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }, null, 1);
+  const cut = whole.slice(0, whole.indexOf('"c35"'));
+
+  const broken = await patientCalls['patient.import'](context, { file: new File([cut], 'record.json') });
+  expect(broken).toMatchObject({
+    taken: 35,
+    isDone: true,
+    checkpoint: null,
+    failure: { code: 'breaks-off', line: cut.split('\n').length },
+  });
+  // By which the person can take it back.
+  expect(broken.ids).toHaveLength(35);
+  const rest = await patientCalls['patient.import'](context, { file: new File([whole], 'record.json') });
+  expect(rest).toMatchObject({ taken: 5, known: 35, isDone: true });
+  expect(rest.failure).toBeUndefined();
+
+  // Taken back, it is in no list, and the others are.
+  const lines = async () =>
+    (await recordCalls['record.list'](context, { patient: '', count: 60 })).lines.length;
+  expect(await lines()).toBe(40);
+  await patientCalls['patient.undo-import'](context, broken);
+  expect(await lines()).toBe(5);
+
+  // One that its source deleted is withdrawn, counted, and comes back with the way back.
+  const deletion = { request: { method: 'DELETE', url: 'Condition/c39' } };
+  const gone = JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry: [deletion] });
+  const report = await patientCalls['patient.import'](context, { file: new File([gone], 'later.json') });
+  const struck = async () => {
+    const view = await recordCalls['record.list'](context, { patient: '', count: 60 });
+    return view.lines.filter((line) => JSON.stringify(line).includes('entered-in-error')).length;
+  };
+  expect([report.withdrawn.length, report.taken, await struck()]).toEqual([1, 0, 1]);
+  await patientCalls['patient.undo-import'](context, report);
+  expect(await struck()).toBe(0);
+});
+
+it('a document that was imported with its file beside it shows the file', async () => {
+  const { maria: client } = await openClinic();
+  const context = contextOf(client);
+  const binary = { resourceType: 'Binary', id: 'b1', contentType: 'text/plain', data: btoa('Discharged.') };
+  const content = [{ attachment: { contentType: 'text/plain', url: 'Binary/b1', title: 'Letter' } }];
+  const reference = {
+    resourceType: 'DocumentReference',
+    id: 'd1',
+    status: 'current',
+    date: '2026-03-01',
+    content,
+  };
+  const entry = [{ resource: reference }, { resource: binary }];
+  const file = new File([JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })], 'r.json');
+  const { ids } = await patientCalls['patient.import'](context, { file });
+  const { attachments } = await recordCalls['record.open'](context, { patient: '', record: ids[0]! });
+  expect(attachments.map(({ bytes }) => new TextDecoder().decode(bytes))).toEqual(['Discharged.']);
+});
+
+it('the page says before it stores anything which records are about somebody else', async () => {
+  const { maria: client } = await openClinic();
+  const context = contextOf(client);
+  const profile = { family: 'Keller', given: 'Maria', number: '', birthDate: '1971-03-14', sex: 'female' };
+  vi.spyOn(client.profiles, 'of').mockResolvedValue(profile as Profile);
+  const people = [
+    { id: 'me', name: [{ given: ['Maria'] }], birthDate: '1971-03-14' },
+    { id: 'son', name: [{ given: ['Nils'] }], birthDate: '2020-01-01' },
+  ];
+  const entry = people.map((one) => ({ resource: { resourceType: 'Patient', ...one } }));
+  const file = new File([JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })], 'r.json');
+  const overview = await patientCalls['patient.look-at-file'](context, { file });
+  expect(overview.people.map(({ id, isOther, isTaken }) => [id, isOther, isTaken])).toEqual([
+    ['me', false, true],
+    ['son', true, false],
+  ]);
+});
+
+it('the table that the page gives as an example is read whole', async () => {
+  const context = contextOf((await openClinic()).maria);
+  const file = new File([EXAMPLE_TABLE], 'mine.csv');
+  const overview = await patientCalls['patient.look-at-file'](context, {
+    file,
+    answers: { zone: 'new york' },
+  });
+  expect(overview).toMatchObject({ records: 5, leftOut: [] });
+  expect(overview.kinds[0]?.first).toBe('2026-03-14T07:30:00-04:00');
+});
+
+it('a column of notes is named, and not counted as readings that were lost', async () => {
+  const context = contextOf((await openClinic()).maria);
+  const file = new File(['Date,Pulse,Notes\n2026-03-14 07:30,68,dizzy\n2026-03-15 07:30,x,\n'], 'mine.csv');
+  const report = await patientCalls['patient.import'](context, { file, answers: { zone: 'UTC' } });
+  expect(report).toMatchObject({ taken: 1, rejected: 1 });
+  expect(report.rejects.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);
+});
+
+it('a file of somebody else leaves her name and allergy to her doctor, and is taken back after the page was left', async () => {
+  const { maria: client, alice } = await openClinic();
+  const context = contextOf(client);
+  const profile = { family: 'Keller', given: 'Maria', number: '', birthDate: '1971-03-14', sex: 'female' };
+  vi.spyOn(client.profiles, 'of').mockResolvedValue(profile as Profile);
+  const entry = {
+    kind: 'allergy',
+    name: 'Penicillin',
+    detail: '',
+    severity: 'severe',
+    since: '',
+    note: '',
+  } as const;
+  await entryCalls['entry.save'](context, {
+    patient: '',
+    record: '',
+    entry: { ...entry, isOver: false, isNone: false },
+  });
+  const resources = [
+    {
+      resourceType: 'Patient',
+      id: 'son',
+      name: [{ family: 'Berg', given: ['Nils'] }],
+      birthDate: '2020-01-01',
+    },
+    { resourceType: 'Condition', id: 'a', subject: { reference: 'Patient/son' }, code: { text: 'Croup' } },
+  ];
+  const bundle = {
+    resourceType: 'Bundle',
+    type: 'collection',
+    entry: resources.map((resource) => ({ resource })),
+  };
+  const input = { file: new File([JSON.stringify(bundle)], 'nils.json'), answers: { people: ['son'] } };
+  const { ids } = await patientCalls['patient.import'](context, input);
+  const doctor = doctorContextOf(alice, 'doctor');
+  const { banner } = await recordCalls['record.holds'](doctor, { patient: toHex(client.keys.id) });
+  expect([ids.length, banner.name]).toEqual([2, 'KELLER, Maria']);
+  expect(JSON.stringify(banner.allergies)).toContain('Penicillin');
+
+  const last = await patientCalls['patient.last-import'](context);
+  expect(last).toMatchObject({ name: 'nils.json', ids });
+  await patientCalls['patient.undo-import'](context, last!);
+  expect(await patientCalls['patient.last-import'](context)).toBeNull();
+  expect((await patientCalls['patient.import'](context, input)).taken).toBe(2);
+});

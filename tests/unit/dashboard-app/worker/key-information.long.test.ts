@@ -1,0 +1,409 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { normaliseKeyword, toHex } from '#crypto';
+import type { OpenedRecord, PhrClient } from '#client/sdk';
+import {
+  bannerLines,
+  ENGLISH,
+  HOLDING_KEYWORDS,
+  holdingsOf,
+  keyEntryOf,
+  keyEntryResource,
+  keywordsOf,
+  monthsBetween,
+  phraseText,
+  recordContextOf,
+} from '#client/clinical';
+import type { Resource } from '#client/clinical';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { keep } from '../../../../dashboard/app/worker/record/refresh-summary.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
+import type { BannerView, HoldingView } from '../../../../dashboard/app/worker/record/key-information.ts';
+import { summaryIn } from '../../../../dashboard/app/worker/record/patient-summary.ts';
+import { admit, openClinic } from '../../sdk/support/clinic.ts';
+import type { Clinic } from '../../sdk/support/clinic.ts';
+import { allergy, contextOf, prepared } from './helpers.ts';
+import { until } from '../../../until.ts';
+
+const CATEGORY_SYSTEM = 'http://terminology.hl7.org/CodeSystem/observation-category';
+const FIXTURES = new URL('../../../fixtures/fhir/', import.meta.url);
+
+const NONE_KNOWN = allergy('No known allergy', {
+  code: { coding: [{ system: 'http://snomed.info/sct', code: '716186003' }] },
+});
+const OLD_FACTS = [
+  allergy('Amoxicillin', { onsetDateTime: '1961-04-02' }),
+  { resourceType: 'Condition', code: { text: 'Type 1 diabetes' }, onsetDateTime: '1995-02' },
+  { resourceType: 'MedicationStatement', medicationCodeableConcept: { text: 'Warfarin' }, status: 'active' },
+  { resourceType: 'Device', type: { text: 'Cardiac pacemaker' }, patient: { reference: 'Patient/1' } },
+  { resourceType: 'Flag', status: 'active', code: { text: 'Difficult airway' } },
+  {
+    resourceType: 'Observation',
+    status: 'final',
+    category: [{ coding: [{ code: 'laboratory' }] }],
+    code: { coding: [{ system: 'http://loinc.org', code: '882-1' }], text: 'Blood group' },
+    valueCodeableConcept: { text: 'O negative' },
+    effectiveDateTime: '1988-01-01',
+  },
+];
+const fileOf = (resources: readonly object[]): File => {
+  const entry = resources.map((resource) => ({ resource }));
+  const bundle = { resourceType: 'Bundle', type: 'collection', entry };
+  return new File([JSON.stringify(bundle, null, 1)], 'record.json');
+};
+
+let clinic: Clinic;
+let maria: WorkerContext;
+const allergiesIn = (banner: BannerView): string => bannerLines(banner, ENGLISH).at(-1) ?? '';
+const allergies = async () => allergiesIn((await recordCalls['record.holds'](maria, { patient: '' })).banner);
+const linesIn = (sections: readonly HoldingView[]): Record<string, string[]> =>
+  Object.fromEntries(
+    sections.map(({ section, lines }) => [section, lines.map(({ text }) => phraseText(text, ENGLISH))]),
+  );
+const write = async (by: PhrClient, ...resources: object[]) => {
+  await by.records.upload({ patient: clinic.maria.keys.id, records: resources.map(prepared) });
+};
+const summary = async () => {
+  const { records, keys } = clinic.maria;
+  const selection = { patient: keys.id, categories: ['emergency'], months: ['all'] };
+  const { hits } = await records.search({ ...selection, keywords: 'summary:emergency' });
+  const current = hits.filter(({ amendedBy }) => amendedBy === null);
+  expect(current).toHaveLength(1);
+  const view = summaryIn(await records.open(current[0]!))!;
+  const page = await recordCalls['record.open'](maria, { patient: '', record: toHex(current[0]!.recordId) });
+  expect(page.summary).toEqual(view);
+  return view;
+};
+
+beforeAll(async () => {
+  clinic = await openClinic();
+  maria = contextOf(clinic.maria);
+});
+
+describe('allergies above a record', () => {
+  it('are none only when somebody wrote that, and never when one is there, however old', async () => {
+    expect(await allergies()).toBe('Allergies: no information in these records');
+    await write(clinic.maria, NONE_KNOWN);
+    expect(await allergies()).toBe('Allergies: none known');
+  });
+});
+
+describe('an emergency summary', () => {
+  it('holds what began in any year, and is written anew when a file brings more', async () => {
+    await patientCalls['patient.emergency-in'](maria);
+    const before = await summary();
+    expect(linesIn(before.sections)['allergies']).toEqual(['none known']);
+    const input = { file: fileOf(OLD_FACTS) };
+    expect(await patientCalls['patient.import'](maria, input)).toMatchObject({ isDone: true, taken: 6 });
+    const { sections, asOfMs } = await summary();
+    expect(asOfMs).toBeGreaterThanOrEqual(before.asOfMs!);
+    expect(linesIn(sections)).toMatchObject({
+      allergies: [expect.stringContaining('Amoxicillin')],
+      alerts: ['Difficult airway'],
+      conditions: [expect.stringContaining('Type 1 diabetes')],
+      drugs: [expect.stringContaining('Warfarin')],
+      devices: [expect.stringContaining('Cardiac pacemaker')],
+      'blood-group': [expect.stringContaining('O negative')],
+    });
+  });
+
+  it('is written anew when the doctor looks at what somebody wrote with another program', async () => {
+    const records = [prepared(allergy('Latex', { recordedDate: '2026-12-01' }))];
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records }, { summary: 'later' });
+    expect(linesIn((await summary()).sections)['allergies']).toHaveLength(1);
+    await recordCalls['record.holds'](contextOf(clinic.alice, 'doctor'), {
+      patient: toHex(clinic.maria.keys.id),
+    });
+    await until(async () => expect(linesIn((await summary()).sections)['allergies']).toHaveLength(2));
+  });
+
+  it('is written once when two pages find that there is none', async () => {
+    const client = await admit(clinic.network, 'sara', 'patient');
+    const patient = client.keys.id;
+    await client.emergencies.optIn({ patient });
+    await client.records.upload({ patient, records: [prepared(allergy('Latex'))] }, { summary: 'later' });
+    const self = { client, patient, options: contextOf(client) as never };
+    await Promise.all([keep(self), keep(self)]);
+    const { hits } = await client.records.search({ patient, categories: ['emergency'], keywords: '*' });
+    expect(hits).toHaveLength(1);
+  });
+
+  it('gets what a doctor enters after a new generation, and warns while an open emergency prevents that', async () => {
+    const { alice, bob, network } = clinic;
+    const patient = clinic.maria.keys.id;
+    const vouching = network.client(network.administrators[1]![0], { node: 1 });
+    const begin = async () => {
+      const request = {
+        patient,
+        reason: 'ETREAT',
+        text: 'found unconscious',
+        lifetimeMs: 3_600_000,
+      } as const;
+      const { emergency } = await bob.emergencies.request(request);
+      await vouching.emergencies.countersign(emergency);
+      return emergency;
+    };
+    const found = async (emergency: Uint8Array) => {
+      const opened = await doctorCalls['doctor.open-emergency'](contextOf(bob), { id: toHex(emergency) });
+      return { allergies: linesIn(opened.summary!.sections)['allergies']!.join(), gap: opened.gap };
+    };
+    const doctor = contextOf(alice, 'doctor');
+    const isMissed = () => entryCalls['entry.misses-summary'](doctor, { patient: toHex(patient) });
+    const first = await begin();
+    await alice.care.startGeneration(patient);
+    await write(alice, allergy('Strawberry', { recordedDate: '2026-12-02' }));
+    expect(await found(first)).toEqual({
+      allergies: expect.not.stringContaining('Strawberry'),
+      gap: 'behind',
+    });
+    expect(await isMissed()).toBe(true);
+    await bob.emergencies.end(first);
+    const entry = keyEntryOf(allergy('Sesame') as Resource)!;
+    await entryCalls['entry.save'](doctor, { patient: toHex(patient), record: '', entry });
+    expect(await isMissed()).toBe(false);
+    const second = await begin();
+    expect(await found(second)).toEqual({
+      allergies: expect.stringMatching(/^(?=.*Strawberry)(?=.*Sesame)/),
+      gap: null,
+    });
+    await bob.emergencies.end(second);
+  });
+
+  it('has no date for what has none, and shows what stands in none of its sections', () => {
+    const condition = { resourceType: 'Condition', code: { text: 'Infarction' } };
+    const note = { resourceType: 'Communication', payload: [{ contentString: 'Call her son' }] };
+    const document = {
+      resourceType: 'Bundle',
+      entry: [{ resource: { resourceType: 'Composition' } }, { resource: condition }, { resource: note }],
+    };
+    const resource = new TextEncoder().encode(JSON.stringify(document));
+    const view = summaryIn({ mediaType: 'application/fhir+json', resource } as unknown as OpenedRecord)!;
+    expect(view.asOfMs).toBeNull();
+    expect(linesIn(view.sections)).toMatchObject({
+      allergies: ['no information in these records'],
+      conditions: ['Infarction, no date'],
+    });
+    expect(view.others).toMatchObject([{ type: 'Communication', written: '' }]);
+  });
+});
+
+describe('what the doctor in charge sees above the record', () => {
+  it('is the allergy of 1961, although an old record says that there is none, and the newest at once', async () => {
+    const alice = contextOf(clinic.alice, 'doctor');
+    const patient = toHex(clinic.maria.keys.id);
+    const seen = async () => allergiesIn((await recordCalls['record.holds'](alice, { patient })).banner);
+    expect(await seen()).toMatch(/^Allergies: .*Amoxicillin/);
+    await write(clinic.maria, allergy('Peanut', { criticality: 'high', recordedDate: '2026-12-02' }));
+    expect(await seen()).toMatch(/^Allergies: Peanut \(high risk\).*Amoxicillin/);
+  });
+});
+
+describe('an entry of the key information by hand', () => {
+  const entry = {
+    kind: 'allergy',
+    name: 'Kiwi',
+    detail: 'Rash',
+    severity: 'mild',
+    since: '2009',
+    isOver: false,
+    note: '',
+    isNone: false,
+  } as const;
+  const listed = async () =>
+    linesIn((await recordCalls['record.holds'](maria, { patient: '' })).sections)['allergies']?.join('; ');
+
+  it('is written by the patient, corrected by her doctor, struck out again, and closed to others', async () => {
+    const patient = toHex(clinic.maria.keys.id);
+    const alice = contextOf(clinic.alice, 'doctor');
+    const { id } = await entryCalls['entry.save'](maria, { patient: '', record: '', entry });
+    expect(await listed()).toMatch(/Kiwi.*Rash/);
+    expect(await entryCalls['entry.read'](alice, { patient, record: id })).toEqual(entry);
+    const better = { ...entry, name: 'Kiwi fruit', severity: 'severe' } as const;
+    const next = await entryCalls['entry.save'](alice, { patient, record: id, entry: better });
+    expect(await listed()).toMatch(/Kiwi fruit.*severe/);
+    expect(await listed()).not.toContain('mild');
+    await entryCalls['entry.strike'](maria, { patient: '', record: next.id });
+    expect(await listed()).not.toContain('Kiwi');
+    const bob = contextOf(clinic.bob, 'doctor');
+    await expect(entryCalls['entry.save'](bob, { patient, record: '', entry })).rejects.toMatchObject({
+      code: 'no-access',
+    });
+  });
+
+  it('keeps the codes and the further reactions of what it corrects', () => {
+    const code = { coding: [{ system: 'http://snomed.info/sct', code: '764146007', display: 'Penicillin' }] };
+    const reaction = [{ manifestation: [{ text: 'Hives' }] }, { manifestation: [{ text: 'Anaphylaxis' }] }];
+    const stored = { resourceType: 'AllergyIntolerance', id: 'a', code, reaction, onsetString: 'as a child' };
+    const by = {
+      id: 'b',
+      subject: 'Patient/1',
+      author: '1',
+      isProfessional: true,
+      now: '2026-12-24T08:00:00Z',
+    };
+    const read = keyEntryOf(stored)!;
+    expect(keyEntryResource({ ...read, note: 'Ask her' }, by, stored)).toMatchObject({
+      ...stored,
+      note: [{ text: 'Ask her' }],
+    });
+    const changed = keyEntryResource({ ...read, detail: 'Rash', since: '1961' }, by, stored);
+    expect(changed).toMatchObject({ id: 'a', code, onsetDateTime: '1961' });
+    expect(changed['reaction']).toEqual([{ manifestation: [{ text: 'Rash' }] }, reaction[1]]);
+    expect(changed).not.toHaveProperty('onsetString');
+  });
+});
+
+describe('a share that is too large for one grant', () => {
+  it('is one to who gives it and who gets it, names the patient, and ends as one', async () => {
+    const patient = toHex(clinic.maria.keys.id);
+    vi.useFakeTimers({ toFake: ['Date'], now: clinic.network.timeMs });
+    try {
+      const name = [{ family: 'Keller', given: ['Maria'] }];
+      await write(clinic.maria, { resourceType: 'Patient', id: patient, name, birthDate: '1971-03-09' });
+      // The diabetes of 1995 is not in these months, and shared all the same.
+      const months = [...monthsBetween('2024-01', '2026-12'), 'all'];
+      const { grant } = await patientCalls['patient.share'](maria, {
+        delegate: toHex(clinic.bob.keys.id),
+        categories: ['allergy', 'condition', 'vital-signs'],
+        months,
+        purpose: 'TREAT',
+        expiresAtMs: clinic.network.timeMs + 86_400_000,
+        message: 'Please call her.',
+      });
+      const bob = contextOf(clinic.bob, 'doctor');
+      const shares = async () => await doctorCalls['doctor.shared'](bob);
+      const person = { name: 'KELLER, Maria', born: '1971-03-09' };
+      const categories = expect.arrayContaining(['allergy', 'condition', 'vital-signs']);
+      expect(await shares()).toMatchObject([
+        { id: grant, state: 'running', message: 'Please call her.', person, categories },
+      ]);
+      expect(await clinic.bob.sharing.received()).toHaveLength(3);
+      const shared = { patient: '', grant };
+      const { sections, banner } = await recordCalls['record.holds'](bob, shared);
+      expect(banner.name).toBe('KELLER, Maria');
+      expect(linesIn(sections)['allergies']?.join()).toContain('Latex');
+      expect(linesIn(sections)['conditions']?.join()).toContain('Type 1 diabetes');
+      expect(banner.gap).toBe('unshared');
+      // The same reader as her own: a list, a search and a record's page, and nothing that is not shared.
+      const list = async (...keywords: string[]) =>
+        (await recordCalls['record.list'](bob, { ...shared, keywords, count: 60 })).lines;
+      const [latex] = await list('late');
+      const page = { ...shared, record: latex!.id };
+      expect((await recordCalls['record.open'](bob, page)).json).toContain('Latex');
+      expect(await list('warfarin')).toEqual([]);
+      const [warfarin] = (
+        await recordCalls['record.list'](maria, { patient: '', keywords: ['warfarin'], count: 1 })
+      ).lines;
+      await expect(recordCalls['record.open'](bob, { ...page, record: warfarin!.id })).rejects.toMatchObject({
+        code: 'not-found',
+      });
+      await expect(entryCalls['entry.strike'](bob, { ...page, patient })).rejects.toMatchObject({
+        code: 'no-access',
+      });
+      expect(await patientCalls['patient.grants'](maria)).toMatchObject([
+        { id: grant, months: expect.anything() },
+      ]);
+      await patientCalls['patient.revoke'](maria, { grant });
+      expect(await shares()).toMatchObject([{ id: grant, state: 'revoked' }]);
+      // Not even what he had opened.
+      await expect(recordCalls['record.open'](bob, page)).rejects.toMatchObject({ code: 'no-access' });
+      expect((await clinic.bob.sharing.received()).every(({ revokedHeight }) => revokedHeight !== null)).toBe(
+        true,
+      );
+    } finally {
+      vi.useRealTimers();
+    }
+  });
+});
+
+describe('a life of Synthea', () => {
+  it.each(readdirSync(FIXTURES).filter((name) => name.endsWith('.json')))(
+    'is listed and found whole: %s',
+    async (name) => {
+      const { network } = clinic;
+      const owner = contextOf(await admit(network, name.slice(0, 4), 'patient'));
+      const bytes = readFileSync(new URL(name, FIXTURES));
+      const input = { file: new File([bytes], name), format: 'bundle' } as const;
+      const { taken, rejected } = await patientCalls['patient.import'](owner, input);
+      expect(taken).toBeGreaterThan(150);
+      expect(rejected).toBe(0);
+      const first = await recordCalls['record.list'](owner, { patient: '', count: 60 });
+      expect(first.lines.length + first.left).toBe(taken);
+      expect(first.left).toBeGreaterThan(0);
+      const all = await recordCalls['record.list'](owner, {
+        patient: '',
+        count: first.lines.length + first.left,
+      });
+      expect(new Set(all.lines.map(({ id }) => id)).size).toBe(taken);
+      expect(all).toMatchObject({ left: 0, isComplete: true });
+      // Every one of them by the kind of thing that it is, whatever its year.
+      const types = Map.groupBy(all.lines, ({ read }) => read?.type ?? '');
+      for (const [type, lines] of types) {
+        const keywords = [`type:${type}`];
+        const found = await recordCalls['record.list'](owner, { patient: '', keywords, count: taken });
+        expect(found.lines.map(({ id }) => id).toSorted(), type).toEqual(
+          lines.map(({ id }) => id).toSorted(),
+        );
+      }
+    },
+  );
+});
+
+describe('what is opened for the key information', () => {
+  it('is everything that holds, in every case of a reading', () => {
+    const wanted = new Set(HOLDING_KEYWORDS.map(normaliseKeyword));
+    const cases = readFileSync(new URL('../../../fixtures/reading/cases.jsonl', import.meta.url), 'utf8');
+    const records = cases
+      .trim()
+      .split('\n')
+      .map((line) => (JSON.parse(line) as { record: object[] }).record);
+    const held = records.flatMap((record) =>
+      holdingsOf(recordContextOf(record, { nowMs: Date.parse('2026-12-18') })).flatMap(({ items }) =>
+        items.map(({ resource }) => resource),
+      ),
+    );
+    const missed = held.filter(
+      (resource) =>
+        !keywordsOf(resource, { category: 'other', month: 'all' }).some((keyword) => wanted.has(keyword)),
+    );
+    expect(missed).toEqual([]);
+    expect(held.length).toBeGreaterThan(80);
+  });
+
+  it('is not every answer on smoking, of which there is one for each visit', () => {
+    const smoking = { resourceType: 'Observation', code: { text: 'Tobacco smoking status' } };
+    const keywords = keywordsOf(smoking, { category: 'vital-signs', month: 'all' });
+    expect(keywords).toContain('status');
+    expect(HOLDING_KEYWORDS.map(normaliseKeyword).filter((one) => keywords.includes(one))).toEqual([]);
+  });
+});
+
+describe('a month with hundreds of results', () => {
+  it('is listed up to the end of a day, and says how much is left', async () => {
+    const network = clinic.network;
+    const nina = await admit(network, 'nina', 'patient');
+    const results = Array.from({ length: 230 }, (_, i) => ({
+      resourceType: 'Observation',
+      status: 'final',
+      category: [{ coding: [{ system: CATEGORY_SYSTEM, code: 'laboratory' }] }],
+      code: { text: 'Glucose' },
+      effectiveDateTime: `2026-11-${10 + Math.floor(i / 23)}T08:00:00Z`,
+      valueQuantity: { value: i, unit: 'mg/dL' },
+    }));
+    await nina.records.upload({ patient: nina.keys.id, records: results.map(prepared) });
+    const listed = async (count: number): Promise<number[]> => {
+      const chart = await recordCalls['record.list'](contextOf(nina), {
+        patient: '',
+        categories: ['laboratory'],
+        count,
+      });
+      expect(chart.results.map(({ value }) => phraseText(value, ENGLISH))).toEqual(['229 mg/dL']);
+      return [chart.lines.length, chart.left];
+    };
+    expect(await listed(60)).toEqual([207, 23]);
+    expect(await listed(260)).toEqual([230, 0]);
+  });
+});

@@ -1,0 +1,168 @@
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import {
+  categoryOf,
+  clinicalMonthOf,
+  ENGLISH,
+  keywordsOf,
+  parseResource,
+  phraseText,
+} from '#client/clinical';
+import { contactCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
+import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { openClinic } from '../../sdk/support/clinic.ts';
+import type { Clinic } from '../../sdk/support/clinic.ts';
+
+const DAY_MS = 86_400_000;
+let clinic: Clinic;
+let [maria, alice]: [WorkerContext, WorkerContext] = [undefined as never, undefined as never];
+let [patient, doctor] = ['', ''];
+
+const contextOf = (client: PhrClient, role: string): WorkerContext =>
+  ({
+    signedIn: () => ({ client, person: { id: toHex(client.keys.id), role, name: '' } }),
+    signal: new AbortController().signal,
+    progress: () => undefined,
+    part: () => undefined,
+  }) as unknown as WorkerContext;
+
+const read = (context: WorkerContext, person: string, count = 50) =>
+  contactCalls['contact.conversation'](context, { person, count });
+const send = (context: WorkerContext, person: string, text: string, answers = '') =>
+  contactCalls['contact.send'](context, { person, text, answers });
+const waiting = async (): Promise<(number | undefined)[]> => [
+  (await patientCalls['patient.waiting'](maria))['/patient/messages'],
+  (await doctorCalls['doctor.waiting'](alice))['/doctor/messages'],
+];
+
+beforeAll(async () => {
+  clinic = await openClinic();
+  vi.useFakeTimers({ toFake: ['Date'], now: clinic.network.timeMs });
+  maria = contextOf(clinic.maria, 'patient');
+  alice = contextOf(clinic.alice, 'doctor');
+  [patient, doctor] = [clinic.maria, clinic.alice].map(({ keys }) => toHex(keys.id)) as [string, string];
+});
+afterAll(() => vi.useRealTimers());
+
+describe('messages between a patient and her doctor', () => {
+  it('count for the other until they were read or answered, and no further', async () => {
+    expect(await waiting()).toEqual([0, 0]);
+    await send(maria, doctor, 'May I take it with food?\nMaria');
+    await send(maria, doctor, 'And with milk?');
+    expect(await waiting()).toEqual([0, 2]);
+    const seen = await read(alice, patient);
+    expect(seen.messages.map(({ text, isOwn }) => [text, isOwn])).toEqual([
+      ['May I take it with food?\nMaria', false],
+      ['And with milk?', false],
+    ]);
+    await send(maria, doctor, 'Or not at all?');
+    // What came after the page was there is not read.
+    await contactCalls['contact.mark-read'](alice, { person: patient, height: seen.height });
+    expect(await waiting()).toEqual([0, 1]);
+    await send(alice, patient, 'With food, not with milk.', seen.messages.at(-1)?.message);
+    expect(await waiting()).toEqual([1, 0]);
+    const { messages, height, isOpen } = await read(maria, doctor, 2);
+    expect([messages.map(({ isOwn }) => isOwn), isOpen]).toEqual([[true, false], true]);
+    await contactCalls['contact.mark-read'](maria, { person: doctor, height });
+    expect(await waiting()).toEqual([0, 0]);
+    expect(await contactCalls['contact.people'](alice)).toMatchObject([{ id: patient, unread: 0 }]);
+  });
+
+  it('are records of the patient: all who look after her read them, find them by a word, and nobody else does', async () => {
+    const found = await recordCalls['record.list'](alice, { patient, keywords: ['milk'], count: 9 });
+    expect(found.lines.map(({ read: line }) => phraseText(line?.head ?? '', ENGLISH))).toEqual(
+      Array.from({ length: 2 }, () => 'Message'),
+    );
+    const { hits } = await clinic.alice.records.search({
+      patient: clinic.maria.keys.id,
+      categories: ['other'],
+      keywords: [`message:${doctor}`, 'food', 'not'],
+    });
+    const [answer] = await clinic.alice.records.openAll(hits);
+    expect(parseResource(answer!.resource)).toMatchObject({
+      resourceType: 'Communication',
+      inResponseTo: [{ reference: expect.stringMatching(/^Communication\/./) }],
+      sender: { identifier: { value: doctor } },
+      recipient: [{ identifier: { value: patient } }],
+    });
+    const bob = contextOf(clinic.bob, 'doctor');
+    for (const attempt of [
+      () => read(bob, patient),
+      () => send(bob, patient, 'Hello'),
+      () => send(maria, toHex(clinic.bob.keys.id), 'Hello'),
+    ])
+      await expect(attempt()).rejects.toMatchObject({ code: 'no-access' });
+    await expect(send(maria, doctor, ' \n')).rejects.toMatchObject({ code: 'input-invalid' });
+  });
+
+  it('leave no line in her list while they are only counted', async () => {
+    const searchesAfterCount = async (): Promise<number> => {
+      clinic.network.timeMs += DAY_MS;
+      await waiting();
+      await clinic.alice.records.flushReports();
+      const { lines } = await clinic.maria.audit.whoHasSeen(clinic.maria.keys.id);
+      return lines.filter(({ action }) => action === 'search').length;
+    };
+    const before = await searchesAfterCount();
+    expect(await searchesAfterCount()).toBe(before);
+    await send(maria, doctor, 'Thank you.');
+    expect(await searchesAfterCount()).toBe(before);
+  });
+});
+
+it('appointments that lie ahead are the same for the patient and her doctor, the next first', async () => {
+  const at = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString();
+  const appointment = (description: string, start: string, more: object = {}) => ({
+    resourceType: 'Appointment',
+    id: description,
+    status: 'booked',
+    description,
+    start,
+    participant: [{ actor: { display: 'Dr Berg' }, status: 'accepted' }],
+    ...more,
+  });
+  const records = [
+    appointment('Check', at(20)),
+    appointment('Blood test', at(2), { status: 'cancelled' }),
+    appointment('Last month', at(-35)),
+  ].map((resource) => {
+    const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
+    const bytes = new TextEncoder().encode(JSON.stringify(resource));
+    return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
+  });
+  await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records });
+  const hers = await contactCalls['contact.appointments'](maria, { patient: '' });
+  expect(hers).toMatchObject([
+    { what: 'Blood test', isOff: true },
+    { what: 'Check', aside: 'Dr Berg', isOff: false },
+  ]);
+  expect(await contactCalls['contact.appointments'](alice, { patient })).toEqual(hers);
+});
+
+it('an appointment is added by her doctor, moved to another month, cancelled by the patient, and closed to others', async () => {
+  const at = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString();
+  const entry = { what: 'Eye test', start: at(3), minutes: 45, who: 'Dr Berg', place: 'Room 2', note: '' };
+  const mine = async () =>
+    (await contactCalls['contact.appointments'](maria, { patient: '' })).filter(
+      ({ what }) => phraseText(what, ENGLISH) === 'Eye test',
+    );
+  const { id } = await entryCalls['entry.save-appointment'](alice, { patient, record: '', entry });
+  expect(await mine()).toMatchObject([{ id, start: entry.start, isOff: false }]);
+  expect(await entryCalls['entry.appointment'](maria, { patient: '', record: id })).toEqual(entry);
+  const later = { ...entry, start: at(70) };
+  const moved = await entryCalls['entry.save-appointment'](alice, { patient, record: id, entry: later });
+  clinic.network.timeMs = Date.now() + 40 * DAY_MS;
+  vi.setSystemTime(clinic.network.timeMs);
+  expect(await mine()).toMatchObject([{ id: moved.id, start: later.start }]);
+  await entryCalls['entry.cancel-appointment'](maria, { patient: '', record: moved.id });
+  expect(await mine()).toMatchObject([{ start: later.start, isOff: true }]);
+  const bob = contextOf(clinic.bob, 'doctor');
+  await expect(
+    entryCalls['entry.save-appointment'](bob, { patient, record: '', entry }),
+  ).rejects.toMatchObject({ code: 'no-access' });
+});

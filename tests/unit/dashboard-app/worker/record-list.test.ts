@@ -1,0 +1,134 @@
+import { describe, expect, it } from 'vitest';
+import type { OpenedRecord } from '#client/sdk';
+import { ENGLISH, phraseText } from '#client/clinical';
+import type { Phrase, Resource } from '#client/clinical';
+import { recentMonths } from '../../../../dashboard/app/worker/record/find-and-open.ts';
+import { parseJson } from '../../../../dashboard/app/worker/record/json.ts';
+import { groundOf, resourceIn, viewOf } from '../../../../dashboard/app/worker/record/resource-view.ts';
+import { attachmentIn, shownText } from '../../../../dashboard/app/worker/record/safe-content.ts';
+import { writtenDayText } from '../../../../dashboard/app/i18n/format.ts';
+
+let height = 0;
+const record = (resource: object, hit: object = {}): OpenedRecord =>
+  ({
+    hit: { recordId: new Uint8Array(32), height: (height += 1), sequence: 0, amendedBy: null, ...hit },
+    mediaType: 'application/fhir+json',
+    resource: new TextEncoder().encode(JSON.stringify(resource)),
+  }) as unknown as OpenedRecord;
+const said = (phrase: Phrase | null): string => phraseText(phrase ?? '', ENGLISH);
+const potassium = (value: number, more: object = {}) => ({
+  resourceType: 'Observation',
+  id: 'k1',
+  status: 'final',
+  code: { text: 'Potassium' },
+  valueQuantity: { value, unit: 'mmol/L' },
+  effectiveDateTime: '2026-12-10',
+  ...more,
+});
+
+/** How each of these records is shown among the others. */
+function shown(...records: OpenedRecord[]) {
+  const ground = groundOf(records, undefined);
+  return records.map((one) => viewOf(resourceIn(one) as Resource, ground, one.hit.amendedBy !== null));
+}
+
+describe('what a list says of a record', () => {
+  it('counts the newer version of a resource, and strikes out the one before, whoever sent them', () => {
+    const [before, after] = shown(
+      record(potassium(8.9, { meta: { versionId: '1' } })),
+      record(potassium(4.1, { meta: { versionId: '2' }, status: 'corrected' })),
+    );
+    expect(said(before!.struck)).toBe('Older version');
+    expect(before).toMatchObject({ flags: [], parts: [] });
+    expect(after!.struck).toBeNull();
+    expect(said(after!.value)).toBe('4.1 mmol/L');
+  });
+
+  it('names the laboratory that a result comes from, and nobody for what the patient measured', () => {
+    const by = (...performer: object[]) => said(shown(record(potassium(4, { performer })))[0]!.by);
+    expect(by({ reference: 'Patient/1', display: 'Eva Maier' }, { display: 'Central Laboratory' })).toBe(
+      'Central Laboratory',
+    );
+    expect(by({ reference: 'Patient/1', display: 'Eva Maier' })).toBe('');
+    expect(by()).toBe('');
+  });
+
+  it('strikes out what was entered in error, in all its versions, and what the ledger says was replaced', () => {
+    const [first, withdrawn, replaced] = shown(
+      record(potassium(8.9)),
+      record(potassium(8.9, { status: 'entered-in-error' })),
+      record(potassium(3, { id: 'k2' }), { amendedBy: new Uint8Array(32) }),
+    );
+    expect([first, withdrawn, replaced].map((one) => said(one!.struck))).toEqual([
+      'Older version',
+      'Entered in error',
+      'Older version',
+    ]);
+    // What it was stays readable.
+    expect(said(withdrawn!.head)).toBe('Potassium');
+  });
+
+  it('has the day that was written, as precise as that, in every zone', () => {
+    const [day, year] = shown(
+      record(potassium(4, { effectiveDateTime: '2024-03-15T23:30:00-05:00' })),
+      record(potassium(4, { id: 'k2', effectiveDateTime: '2019' })),
+    );
+    expect(writtenDayText(day!.written.slice(0, 10))).toBe('Fri 15-Mar-2024');
+    expect(writtenDayText(year!.written)).toBe('2019');
+    expect(writtenDayText('2024-03')).toBe('Mar-2024');
+  });
+
+  it('takes what has the wrong shape for nothing, and shows it all the same', () => {
+    const [one] = shown(
+      record({ resourceType: 'Condition', code: 7, onsetDateTime: ['yesterday'], name: 7 }),
+    );
+    expect(one).toMatchObject({ type: 'Condition', written: '' });
+  });
+
+  it('is nothing for bytes that are no JSON object', () => {
+    for (const text of ['', '[]', 'null', '{"a":', '\u0000'])
+      expect(parseJson(new TextEncoder().encode(text))).toBeUndefined();
+    expect(parseJson(new Uint8Array([0xff, 0x7b, 0x7d]))).toBeUndefined();
+  });
+});
+
+describe('months that are looked through', () => {
+  it('end with the one that has already begun somewhere, and hold what has none', () => {
+    const newYear = Date.UTC(2025, 11, 31, 22);
+    expect(recentMonths(2, newYear)).toEqual(['2025-11', '2025-12', '2026-01', 'all']);
+    expect(recentMonths(1, Date.UTC(2026, 5, 15))).toEqual(['2026-06', 'all']);
+    expect(recentMonths(12, Date.UTC(2026, 5, 15))).toHaveLength(13);
+  });
+});
+
+describe('what of a record is shown', () => {
+  it('is never its narrative, however deep', () => {
+    const div = '<div><script>alert(1)</script></div>';
+    const text = shownText({
+      resourceType: 'Bundle',
+      text: { div },
+      entry: [{ resource: { text: { div } } }],
+    });
+    expect(text).not.toContain('script');
+    expect(text).toContain('Bundle');
+    expect(shownText({ data: 'A'.repeat(5000) }).length).toBeLessThan(100);
+  });
+
+  it.each(['text/html', 'image/svg+xml', 'application/xhtml+xml', 'text/xml', '', 'application/javascript'])(
+    'is no file of the type %j',
+    (type) => expect(attachmentIn(type, btoa('x'), '')).toBeNull(),
+  );
+
+  it('is a file of a type of ours, without what the record adds to it', () => {
+    expect(attachmentIn('Text/Plain; charset=utf-7', btoa('hello'), 'Note')).toEqual({
+      mediaType: 'text/plain',
+      title: 'Note',
+      bytes: new TextEncoder().encode('hello'),
+    });
+    // "µ" of an old laboratory system, and a character set that nobody knows.
+    const micro = attachmentIn('text/plain; charset=ISO-8859-1', btoa('62,5 \u00b5g'), '');
+    expect(new TextDecoder().decode(micro?.bytes)).toBe('62,5 \u00b5g');
+    expect(attachmentIn('image/png', '%%%', '')).toBeNull();
+    expect(attachmentIn(undefined, '', '')).toBeNull();
+  });
+});

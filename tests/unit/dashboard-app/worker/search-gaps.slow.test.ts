@@ -1,0 +1,92 @@
+import { describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { downloadAll } from '../../../../dashboard/app/worker/patient/download.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import type { Whose } from '../../../../dashboard/app/worker/record/resolve-access.ts';
+import { openClinic } from '../../sdk/support/clinic.ts';
+import { shareWithBob, writeUnderLostKey } from '../../sdk/support/search-gaps.ts';
+import { allergy, contextOf, prepared } from './helpers.ts';
+
+const NOW = new Date().toISOString();
+const MONTH = NOW.slice(0, 7);
+const PULSE = prepared({
+  resourceType: 'Observation',
+  status: 'final',
+  category: [{ coding: [{ code: 'vital-signs' }] }],
+  code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+  effectiveDateTime: NOW,
+  valueQuantity: { value: 71, unit: '/min', code: '/min', system: 'http://unitsofmeasure.org' },
+});
+const PENICILLIN = prepared(allergy('Penicillin', { recordedDate: NOW }));
+
+/** What the pages of a record are told: the gap of each proof, and why no allergy is listed. */
+async function told(context: WorkerContext, whose: Whose) {
+  const holds = await recordCalls['record.holds'](context, whose);
+  const list = await recordCalls['record.list'](context, { ...whose, keywords: [], count: 10 });
+  const search = await recordCalls['record.list'](context, { ...whose, keywords: ['penicillin'], count: 10 });
+  const latest = await recordCalls['record.latest'](context, whose);
+  const series = await recordCalls['record.series'](context, { ...whose, code: '8867-4', months: 3 });
+  return {
+    gaps: [...new Set([holds, list, search, latest, series].map(({ proof }) => proof?.gap))],
+    isComplete: [list, search, series].some(({ isComplete }) => isComplete),
+    allergies: holds.banner.gap,
+  };
+}
+
+async function withPulse() {
+  const clinic = await openClinic();
+  const patient = clinic.maria.keys.id;
+  await clinic.maria.records.upload({ patient, records: [PULSE] });
+  return { clinic, patient };
+}
+
+describe('the pages of a record', () => {
+  it('never call it complete when it has entries under keys that the reader lacks', async () => {
+    const { clinic, patient } = await withPulse();
+    const [alice, maria] = [contextOf(clinic.alice, 'doctor'), contextOf(clinic.maria)];
+    const whose = { patient: toHex(patient) };
+    expect(await told(alice, whose)).toEqual({ gaps: [undefined], isComplete: true, allergies: null });
+    await writeUnderLostKey(clinic, PENICILLIN);
+    const lacking = { gaps: ['keys-missing'], isComplete: false, allergies: 'incomplete' };
+    expect(await told(alice, whose)).toEqual(lacking);
+    expect(await told(maria, { patient: '' })).toEqual(lacking);
+    expect(await downloadAll(maria)).toMatchObject({ isComplete: false });
+  });
+
+  it('never call a share complete once records are out of its reach', async () => {
+    const { clinic, patient } = await withPulse();
+    const grant = await shareWithBob(clinic, ['vital-signs', 'allergy'], MONTH);
+    const [bob, whose] = [contextOf(clinic.bob, 'doctor'), { patient: '', grant: toHex(grant) }];
+    expect(await told(bob, whose)).toEqual({ gaps: [undefined], isComplete: true, allergies: 'unshared' });
+    await clinic.maria.care.startGeneration(patient);
+    await clinic.maria.records.upload({ patient, records: [PENICILLIN] });
+    expect(await told(bob, whose)).toEqual({
+      gaps: ['share-outdated'],
+      isComplete: false,
+      allergies: 'incomplete',
+    });
+  });
+
+  it('warn of an outdated share on the first page, although it covers nothing of that page', async () => {
+    const { clinic, patient } = await withPulse();
+    const study = prepared({ resourceType: 'ImagingStudy', status: 'available', started: NOW });
+    await clinic.maria.records.upload({ patient, records: [study] });
+    const grant = await shareWithBob(clinic, ['imaging'], MONTH);
+    const [bob, whose] = [contextOf(clinic.bob, 'doctor'), { patient: '', grant: toHex(grant) }];
+    expect((await told(bob, whose)).gaps).toEqual([undefined]);
+    await clinic.maria.care.startGeneration(patient);
+    await clinic.maria.records.upload({ patient, records: [study] });
+    expect(await told(bob, whose)).toMatchObject({ gaps: ['share-outdated'], isComplete: false });
+  });
+
+  it('say "not shared" rather than "none" of what lies outside a share', async () => {
+    const { clinic, patient } = await withPulse();
+    await clinic.maria.records.upload({ patient, records: [PENICILLIN] });
+    const grant = await shareWithBob(clinic, ['vital-signs'], MONTH);
+    const whose = { patient: '', grant: toHex(grant) };
+    const { banner, sections } = await recordCalls['record.holds'](contextOf(clinic.bob, 'doctor'), whose);
+    expect(banner).toMatchObject({ allergies: [], gap: 'unshared' });
+    expect(new Set(sections.map(({ gap }) => gap))).toEqual(new Set(['unshared']));
+  });
+});

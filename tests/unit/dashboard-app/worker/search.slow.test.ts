@@ -1,0 +1,96 @@
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { ENGLISH, phraseText, searchTermsOf, withYear } from '#client/clinical';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { admit, openClinic } from '../../sdk/support/clinic.ts';
+import type { Clinic } from '../../sdk/support/clinic.ts';
+import { allergy, contextOf, prepared } from './helpers.ts';
+
+let clinic: Clinic;
+beforeAll(async () => {
+  clinic = await openClinic();
+});
+
+describe('a search for a word', () => {
+  it('finds by a part of it, despite a slip, by a flag and by a day; and opens no more where it stands as typed', async () => {
+    const { network } = clinic;
+    const patient = await admit(network, 'rosa', 'patient');
+    const result = (text: string, day: string, flag: string) => ({
+      resourceType: 'Observation',
+      status: 'final',
+      category: [{ coding: [{ code: 'laboratory' }] }],
+      code: { text },
+      effectiveDateTime: `${day}T23:30:00-05:00`,
+      valueQuantity: { value: 5, unit: 'mmol/L' },
+      interpretation: [{ coding: [{ code: flag }] }],
+    });
+    const results = [
+      result('Creatinine in serum', '2026-11-12', 'N'),
+      result('Potassium in serum', '2026-11-13', 'H'),
+      result('Sodium in urine', '2019-03-01', 'L'),
+    ];
+    await patient.records.upload({ patient: patient.keys.id, records: results.map(prepared) });
+    const rosa = contextOf(patient);
+    const found = async (typed: string) => {
+      const input = { patient: '', keywords: [typed], count: 10 };
+      const { lines, similar } = await recordCalls['record.list'](rosa, input);
+      return [
+        lines.map(({ read }) => phraseText(read!.head, ENGLISH).split(' ')[0]).join(),
+        similar?.words.join(),
+      ];
+    };
+    const opening = vi.spyOn(patient.records, 'openAll');
+    expect(await found('potassium')).toEqual(['Potassium', undefined]);
+    expect(opening.mock.calls.flatMap(([hits]) => hits)).toHaveLength(1);
+    const expected = {
+      creat: ['Creatinine', 'creatinine'],
+      potasium: ['Potassium', 'potassium'],
+      'pota ser high': ['Potassium', 'potassium,serum'],
+      high: ['Potassium', undefined],
+      low: ['Sodium', undefined],
+      '2026-11-12': ['Creatinine', undefined],
+      'ser 13 November 2026': ['Potassium', 'serum'],
+      '13/11/2026': ['Potassium', undefined],
+      '11/13/2026': ['Potassium', undefined],
+      '2019': ['Sodium', undefined],
+      'sodium serum': ['', undefined],
+      warfarin: ['', ''],
+    };
+    for (const [typed, lines] of Object.entries(expected)) expect(await found(typed), typed).toEqual(lines);
+    // The 12th of November, or the 11th of December.
+    await expect(found('12/11/2026')).rejects.toMatchObject({ facts: { what: 'no keyword' } });
+  });
+
+  it('takes a day without its year for the last such day, and knows what people call a measure', () => {
+    const typed = ['20 Dec', '26-Dec', '27 december', '2 tablets', 'may'];
+    expect(typed.map((query) => withYear(query, new Date(2026, 11, 26, 9)))).toEqual([
+      '20 Dec 2026',
+      '26-Dec 2026',
+      '27 december 2025',
+      '2 tablets',
+      'may',
+    ]);
+    expect(searchTermsOf('BP pulse')).toEqual([
+      ['bp', 'loinc:85354-9'],
+      ['pulse', 'loinc:8867-4'],
+    ]);
+  });
+
+  it('says when the institution was asked, which sees what matches', async () => {
+    const { network } = clinic;
+    // One category alone: questions go through each month of it.
+    const patient = await admit(network, 'quinn', 'patient');
+    const records = [prepared(allergy('Peanut', { recordedDate: '2026-11-02' }))];
+    await patient.records.upload({ patient: patient.keys.id, records });
+    const search = async (keywords: string[]): Promise<boolean> => {
+      const again = contextOf(network.client(patient.keys));
+      return (await recordCalls['record.list'](again, { patient: '', keywords, count: 10 })).wasAsked;
+    };
+    expect(await search(['peanut'])).toBe(false);
+    network.tampering = { isWithoutLog: true };
+    try {
+      expect([await search(['peanut']), await search([])]).toEqual([true, false]);
+    } finally {
+      network.tampering = {};
+    }
+  });
+});

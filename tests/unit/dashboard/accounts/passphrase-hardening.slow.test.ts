@@ -1,0 +1,229 @@
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import {
+  encode,
+  fromHex,
+  openAccountBox,
+  secretsFromPassphrase,
+  toBase64Url,
+  toHex,
+  wrapAccount,
+} from '#crypto';
+import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
+import { evaluateIdentities } from '#crypto/identity';
+import { connect, createClient, unlockAccount } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { Hardener, HARDENINGS_PER_HOUR, signHost } from '#node/services';
+import { FakeNetwork } from '../../sdk/support/fake-network.ts';
+import { statusOf, urlOf } from '../../sdk/support/fake-responses.ts';
+import { backend } from '../fake-services.ts';
+import { hardeningKeysOf as keysOf, HardeningServices } from '../hardening-services.ts';
+import { serveFake } from '../harness.ts';
+import type { Served } from '../harness.ts';
+
+const network = new FakeNetwork(backend);
+const { chainId } = network;
+const nodeId = network.nodes[0]!.id;
+const maria = network.person('maria');
+const MINE = { name: 'maria', passphrase: 'seven storks over the mill' };
+const clock = { now: () => network.timeMs };
+
+describe('a passphrase that other institutions take part in', () => {
+  const services = new HardeningServices(network);
+  const sent: { path: string; body: string }[] = [];
+  let served: Served;
+
+  /** Answers that a dishonest node gives in place of the true ones, by path. */
+  let lies: Record<string, (body: string) => Response> = {};
+  const wire: typeof fetch = async (input, init) => {
+    const url = new URL(urlOf(input));
+    const path = url.pathname.replace('/api/v1', '');
+    if (typeof init?.body === 'string') sent.push({ path, body: init.body });
+    return lies[path]?.(init?.body as string) ?? (await services.fetch(input, init));
+  };
+  const place = () => ({ baseUrl: served.origin, chainId, nodeId, backend, fetch: wire });
+  const client = (): PhrClient =>
+    createClient({
+      baseUrl: served.origin,
+      genesis: network.genesisBytes,
+      nodeId: toHex(nodeId),
+      backend,
+      keys: maria,
+      fetch: wire,
+    });
+  const opens = async (passphrase = MINE.passphrase): Promise<string> => {
+    try {
+      return toHex((await unlockAccount(place(), { kind: 'passphrase', ...MINE, passphrase })).id);
+    } catch (error) {
+      return (error as { code: string }).code;
+    }
+  };
+
+  beforeAll(async () => {
+    network.commit([]);
+    services.addAccount({ id: maria.id, publicKey: maria.sign.publicKey, secretKey: maria.sign.secretKey });
+    served = await serveFake({ services });
+  });
+  afterEach(() => {
+    lies = {};
+    services.away = [];
+  });
+  afterAll(async () => served.dashboard.stop());
+
+  /** Stores a passphrase as release 0.1.0 did: under what the passphrase gives alone. */
+  async function storeFormer(passphrase: string): Promise<{ lookup: string; box: string }> {
+    const secrets = await secretsFromPassphrase({ ...MINE, passphrase, chainId, nodeId });
+    const lookup = toHex(secrets.lookup);
+    const box = toBase64Url(wrapAccount(secrets, { root: maria.root, person: maria.id }));
+    const token = await served.signIn({ id: maria.id, ...maria.sign });
+    const json = { lookup, kind: 'passphrase', box, label: box };
+    expect((await served.ask({ method: 'POST', path: '/api/v1/wraps', token, json })).status).toBe(204);
+    sent.length = 0;
+    return { lookup, box };
+  }
+  const isSent = (text: string): boolean => sent.some(({ body }) => body.includes(text));
+
+  it('opens the account, with any of them in reach, and not without all', async () => {
+    await client().account.addPassphrase(MINE);
+    for (const away of [[], [1, 2], [1, 3], [2, 3]]) {
+      services.away = away;
+      expect(await opens()).toBe(toHex(maria.id));
+    }
+    services.away = [1, 2, 3];
+    expect(await opens()).toBe('unreachable');
+    services.away = [];
+    expect(await opens('seven storks over the hill')).toBe('open-failed');
+    expect((await client().account.wraps()).map(({ kind, label }) => [kind, label])).toEqual([
+      ['passphrase', 'maria'],
+    ]);
+  });
+
+  it('can not be tried with all that the node has and was ever sent', async () => {
+    const { lookup, key } = await secretsFromPassphrase({ ...MINE, chainId, nodeId });
+    const all = sent.map(({ body }) => body).join();
+    // The right guess: neither its id was sent, nor does its key open anything that was.
+    expect(all).not.toContain(toHex(lookup));
+    const boxes = [...all.matchAll(/"box":"([^"]+)"/g)].map(([, box = '']) => Buffer.from(box, 'base64url'));
+    expect(boxes.length).toBeGreaterThan(2);
+    const openedBy = (secrets: { lookup: Uint8Array; key: Uint8Array }): number =>
+      boxes.filter((box) => {
+        try {
+          return openAccountBox(secrets, box).length > 0;
+        } catch {
+          return false;
+        }
+      }).length;
+    expect(openedBy({ lookup, key })).toBe(0);
+    // The control: with the key of one institution the same guess is confirmed.
+    const item = blindSecrets(backend, { lookup });
+    const evaluation = evaluateIdentities(backend, keysOf(1), [item.blinded]);
+    const door = hardenedSecrets(item, evaluation, keysOf(1).publicKey);
+    expect(all).toContain(toHex(door.lookup));
+    expect(openedBy(door)).toBeGreaterThan(0);
+  });
+
+  it('is not given to a node that evaluates by itself in the name of others', async () => {
+    services.impostor = 0;
+    sent.length = 0;
+    expect(await opens()).toBe('unreachable');
+    expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations']);
+    services.impostor = undefined;
+  });
+
+  it('is guessed no faster than an institution answers in an hour', () => {
+    const hardener = new Hardener({
+      backend,
+      chainId,
+      keys: network.nodes[1]!,
+      hardeningKeys: keysOf(1),
+      clock,
+    });
+    // Points that are none are refused at once, and count.
+    for (let i = 0; i < HARDENINGS_PER_HOUR; i++) hardener.answer(nodeId, new Uint8Array(31));
+    const { blinded } = blindSecrets(backend, { lookup: nodeId });
+    expect(hardener.answer(nodeId, blinded)).toEqual(encode({}));
+    expect(hardener.answer(network.nodes[2]!.id, blinded).length).toBeGreaterThan(100);
+    network.timeMs += 3_600_000;
+    expect(hardener.answer(nodeId, blinded).length).toBeGreaterThan(100);
+  });
+
+  it.each<[string, () => Response]>([
+    ['nobody answered', () => Response.json({ answers: [], hasFormer: true })],
+    [
+      'it is of the first release',
+      () =>
+        Response.json({ error: { code: 'not-found', message: '', safe: '', action: '' } }, { status: 404 }),
+    ],
+  ])('is neither used nor stored without them when the node says that %s', async (_, lie) => {
+    lies = { '/unlock/evaluations': lie };
+    sent.length = 0;
+    expect(await opens()).toBe('unreachable');
+    await expect(client().account.addPassphrase(MINE)).rejects.toMatchObject({ code: 'unreachable' });
+    expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations', '/unlock/evaluations']);
+  });
+
+  it('is not given to a node that claims the id of another member, to pass for a second institution', async () => {
+    const unlock = { kind: 'passphrase', ...MINE } as const;
+    const signIn = () =>
+      connect({ node: served.origin, genesis: network.genesisBytes, backend, fetch: wire, unlock });
+    const claim = (id: Uint8Array) => () => Response.json(statusOf(network, toHex(id)));
+    lies = { '/status': claim(nodeId) };
+    expect((await signIn()).keys.id).toEqual(maria.id);
+    const other = network.nodes[1]!;
+    // The other member signs its own host name for anybody who asks.
+    const relayed = signHost({ backend, chainId, keys: other }, 'phr.other.example');
+    for (const hostSignature of [undefined, relayed, services.signHost(served.host)]) {
+      const evaluateAlone = (body: string): Response => {
+        const own = services.evaluate(0, fromHex((JSON.parse(body) as { blinded: string }).blinded));
+        const answer = {
+          node: toHex(own.node),
+          evaluated: toHex(own.evaluated),
+          proof: toBase64Url(own.proof),
+          publicKey: toHex(own.publicKey),
+          signature: toBase64Url(own.signature),
+        };
+        const signature = hostSignature && toBase64Url(hostSignature);
+        return Response.json({ answers: [answer], hasFormer: false, hostSignature: signature });
+      };
+      lies = { '/status': claim(other.id), '/unlock/evaluations': evaluateAlone };
+      sent.length = 0;
+      await expect(signIn()).rejects.toMatchObject({ code: 'proof-invalid' });
+      expect(sent.map(({ path }) => path)).toEqual(['/unlock/evaluations']);
+    }
+  });
+
+  it('of the first release opens at once without being named to the node, and is then replaced', async () => {
+    const old = { kind: 'passphrase', name: 'maria', passphrase: 'nine geese under the bridge' } as const;
+    const { lookup, box } = await storeFormer(old.passphrase);
+    const keys = await unlockAccount(place(), old);
+    expect(keys.id).toEqual(maria.id);
+    // Clients of release 0.1.0 ask in this way, and reject any other field.
+    const unlocked = await served.ask({ method: 'POST', path: '/api/v1/unlock', json: { lookup } });
+    expect(unlocked.json()).toEqual({ box });
+    const next = createClient({ ...place(), genesis: network.genesisBytes, nodeId: toHex(nodeId), keys });
+    await next.account.strengthenPassphrase();
+    expect((await next.account.wraps()).map((one) => one.lookup)).not.toContain(lookup);
+    expect(await opens(old.passphrase)).toBe(toHex(maria.id));
+    expect(isSent(lookup)).toBe(false);
+  });
+
+  it('of the first release is not called wrong, nor named, while the node has not upgraded it', async () => {
+    const passphrase = 'five herons in the reeds';
+    const { lookup } = await storeFormer(passphrase);
+    const honest = services.hardenings.bind(services);
+    const upgrades = vi
+      .spyOn(services, 'hardenings')
+      .mockImplementationOnce(honest)
+      .mockResolvedValueOnce([]);
+    await expect(unlockAccount(place(), { kind: 'passphrase', ...MINE, passphrase })).rejects.toMatchObject({
+      code: 'unreachable',
+      facts: { what: 'passphrase-upgrade' },
+    });
+    upgrades.mockRestore();
+    expect(isSent(lookup)).toBe(false);
+    // The node tries again without anybody signing in.
+    const before = services.evaluations;
+    served.clock.advance(60_000);
+    await expect.poll(() => services.evaluations).toBe(before + 1);
+    expect(await opens(passphrase)).toBe(toHex(maria.id));
+  });
+});

@@ -1,0 +1,79 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { errorSchema, ROUTES } from '#client/sdk';
+import type { NodeStatus } from '#client/sdk';
+import { responseSchemaOf } from '../../../../dashboard/api/schemas.ts';
+import { serveFake } from '../harness.ts';
+
+/** The fields that clients of release 0.1.0 accept in each answer. They reject an answer with any other, so never add to it. */
+const FIRST_RELEASE: Readonly<Record<string, string>> = {
+  'GET /status':
+    'node name version chainId network devnet height hash stateRoot timeMs round phase condition quorum reachable validators.id validators.name validators.self validators.connected validators.height mempool startedAtMs fork.height fork.evidence',
+  'GET /genesis': 'genesis',
+  'GET /head': 'header certificate',
+  'GET /changes': 'changes.header changes.certificate changes.validators.id changes.validators.publicKey',
+  'GET /institutions': 'header certificate proof institutions admissions',
+  'POST /session/challenge': 'challenge expiresAtMs',
+  'POST /session': 'token expiresAtMs',
+  'GET /sessions':
+    'sessions.id sessions.openedAtMs sessions.usedAtMs sessions.current sessions.browser sessions.system',
+  'GET /wraps': 'wraps.lookup wraps.kind wraps.label wraps.createdAtMs',
+  'POST /unlock': 'box',
+  'POST /transactions': 'hash height',
+  'POST /state': 'header certificate proof',
+  'GET /ledger/:height': 'block certificate',
+  'GET /chain/:height': 'blocks.block blocks.certificate',
+  'POST /store': 'cids',
+  'POST /receipts': 'receipts.node receipts.signature',
+  'POST /conversions': 'answers refusals.node refusals.code',
+  'POST /releases': 'answers refusals.node refusals.code',
+  'GET /refusals':
+    'refusals.access refusals.code refusals.about.grant refusals.about.patient refusals.about.delegate refusals.firstMs refusals.lastMs refusals.count',
+  'GET /backups': 'backups.createdAtMs backups.height backups.bytes backups.verifiedAtMs backups.isWhole',
+  'GET /identity/key': 'publicKey signature',
+  'POST /identity/evaluations': 'answers.node answers.evaluated answers.proof refusals.node refusals.code',
+};
+
+interface JsonSchema {
+  readonly properties?: Readonly<Record<string, JsonSchema>>;
+  readonly items?: JsonSchema;
+  readonly anyOf?: readonly JsonSchema[];
+}
+
+/** Dotted paths of the innermost fields of a schema. */
+function fieldsOf({ properties, items, anyOf }: JsonSchema, path: readonly string[] = []): string[] {
+  const inner = items ?? anyOf?.[0];
+  if (inner !== undefined) return fieldsOf(inner, path);
+  if (properties === undefined) return [path.join('.')];
+  return Object.entries(properties).flatMap(([name, schema]) => fieldsOf(schema, [...path, name]));
+}
+
+// The server checks every answer against its route's schema, so the schema bounds what it can send.
+it.each(Object.entries(FIRST_RELEASE))('%s has only the fields of release 0.1.0', (key, fields) => {
+  const route = ROUTES.find(({ method, path }) => `${method} ${path}` === key)!;
+  // `isFormer` is sent only for doors, which that release never asks for: hardening.test.ts checks this.
+  const expected = key === 'POST /unlock' ? `${fields} isFormer` : fields;
+  expect(fieldsOf(responseSchemaOf(route)!.schema).toSorted()).toEqual(expected.split(' ').toSorted());
+});
+
+it('an error has only the fields of release 0.1.0', () => {
+  const fields = ['code', 'message', 'safe', 'action', 'facts'].map((name) => `error.${name}`);
+  expect(fieldsOf(errorSchema.schema)).toEqual(fields);
+});
+
+it('GET /status leaves out every later field, and GET /status/details has them all', async () => {
+  const served = await serveFake();
+  onTestFinished(() => served.dashboard.stop());
+  const { copies, ...basic } = served.services.statusWith(4, { fork: { height: 7, evidence: 'AA' } });
+  const details: NodeStatus = {
+    ...basic,
+    validators: basic.validators.map((validator) => ({ ...validator, rules: 2, release: '0.2.0' })),
+    copies,
+    rules: { inForce: 1, known: 2, next: null, coming: 2 },
+    othersAheadMs: 12,
+    lost: ['journal'],
+    joining: { part: 'state', done: 1, all: 2 },
+  };
+  served.services.current = details;
+  expect((await served.ask({ path: '/api/v1/status' })).json()).toEqual(basic);
+  expect((await served.ask({ path: '/api/v1/status/details' })).json()).toEqual(details);
+});

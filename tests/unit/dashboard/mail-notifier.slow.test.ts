@@ -1,0 +1,339 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { deriveNodeKeys, sha256, utf8 } from '#crypto';
+import type { Concern } from '#node/services';
+import { CODE_LIFETIME_MS, CODES_PER_HOUR } from '../../../dashboard/mail/address-verification.ts';
+import { GATHER_MS } from '../../../dashboard/mail/mail-notifier.ts';
+import { ownBoxes } from '../../../node/backup/self-sealed-box.ts';
+import { backend, FakeServices, idOf, personOf } from './fake-services.ts';
+import type { Person } from './fake-services.ts';
+import { eventually, serveFake } from './harness.ts';
+import type { Reply, Served } from './harness.ts';
+import { SmtpServer } from './smtp-server.ts';
+
+const maria = personOf('maria');
+const alice = personOf('alice');
+const office = personOf('office');
+const ADDRESS = 'maria.keller@mail.example';
+
+const smtp = new SmtpServer();
+let folder: string;
+const services = Object.assign(new FakeServices(), {
+  ownBoxes: ownBoxes({ backend, keys: deriveNodeKeys(backend, sha256(utf8('node'))) }),
+});
+let smtpPort: number;
+let served: Served;
+const tokens = new Map<Person, string>();
+
+/** The node, with the same disk and ledger as before. */
+async function start(withMail = true): Promise<void> {
+  const mail = {
+    host: '127.0.0.1',
+    port: smtpPort,
+    security: 'none',
+    user: 'phr',
+    passwordFile: join(folder, 'password'),
+    from: 'phr@north.example',
+  } as const;
+  const options = { accountsFile: join(folder, 'accounts.sqlite'), ...(withMail && { mail }) };
+  served = await serveFake({ services, options });
+  for (const person of [maria, alice, office]) tokens.set(person, await served.signIn(person));
+  served.clock.advance(0);
+}
+
+beforeAll(async () => {
+  smtpPort = await smtp.start();
+});
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'phr-mail-'));
+  writeFileSync(join(folder, 'password'), 'a secret of the mail server\n');
+  const home = services.nodeId;
+  services.addAccount(maria, 'active', { home });
+  services.addAccount(alice, 'active', { home, role: 'doctor' });
+  services.addAccount(office, 'active', { home, role: 'administrator' });
+  smtp.inbox.length = 0;
+  services.news.clear();
+  smtp.mood = 'takes';
+  smtp.refusals.clear();
+  await start();
+});
+afterEach(async () => {
+  await served.dashboard.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+afterAll(async () => smtp.stop());
+
+const ask = async (person: Person, method: string, path: string, json?: unknown): Promise<Reply> =>
+  served.ask({
+    method,
+    path: `/api/v1${path}`,
+    token: tokens.get(person),
+    ...(json !== undefined && { json }),
+  });
+const choose = (person: Person, address: string, more: object = {}): Promise<Reply> =>
+  ask(person, 'POST', '/mail', {
+    address,
+    topics: ['emergency', 'request', 'news'],
+    language: 'en',
+    ...more,
+  });
+const codeIn = (text = smtp.inbox.at(-1)?.text): string => /\b\d{6}\b/.exec(text ?? '')?.[0] ?? '';
+
+async function subscribe(person: Person, address: string, more: object = {}): Promise<void> {
+  expect((await choose(person, address, more)).json()).toEqual({ isConfirmed: false });
+  const confirmed = await ask(person, 'POST', '/mail/confirmation', { code: codeIn() });
+  expect(confirmed.json()).toEqual({ isConfirmed: true });
+  smtp.inbox.length = 0;
+  smtp.attempts.length = 0;
+}
+
+let height = 128;
+function commit(...concerns: Concern[]): void {
+  height += 1;
+  services.news.set(height, concerns);
+  services.emit({ kind: 'block', block: services.blockEvent(height) });
+  served.clock.advance(0);
+}
+/** Moves the clock on until it is so. */
+const after = <T>(ms: number, read: () => T) =>
+  eventually(() => {
+    served.clock.advance(ms);
+    return read();
+  });
+const soon = <T>(read: () => T) => after(0, read);
+const later = <T>(read: () => T) => after(60_000, read);
+const recipients = (): string[] => smtp.inbox.map(({ to }) => to);
+const news = { kind: 'news', people: [maria.id] } as const;
+const emergency = { kind: 'emergency', people: [maria.id], isForOffice: true } as const;
+const stored = (): string =>
+  readdirSync(folder)
+    .filter((name) => name.startsWith('accounts'))
+    .map((name) => readFileSync(join(folder, name), 'latin1'))
+    .join('');
+
+describe('an address', () => {
+  it('counts when its code was said back, lies sealed on the disk, and is forgotten on request', async () => {
+    expect((await choose(maria, ADDRESS)).json()).toEqual({ isConfirmed: false });
+    expect(smtp.inbox[0]).toMatchObject({ from: '<phr@north.example>', to: `<${ADDRESS}>` });
+    expect(smtp.logins).toEqual(['phr a secret of the mail server']);
+    const code = codeIn();
+    const wrong = String((Number(code) + 1) % 1_000_000).padStart(6, '0');
+    expect((await ask(maria, 'POST', '/mail/confirmation', { code: wrong })).json()).toEqual({
+      isConfirmed: false,
+    });
+    // Whose code it is counts, and not only which.
+    expect((await ask(alice, 'POST', '/mail/confirmation', { code })).json()).toEqual({ isConfirmed: false });
+    expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, topics: [] });
+    expect((await ask(maria, 'POST', '/mail/confirmation', { code })).json()).toEqual({ isConfirmed: true });
+    const topics = ['emergency', 'request', 'news'];
+    expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, address: ADDRESS, topics });
+    // Other topics for the same address need no other code.
+    expect((await choose(maria, ADDRESS, { topics: ['news'] })).json()).toEqual({ isConfirmed: true });
+    const row = Buffer.from(maria.id).toString('latin1');
+    expect(stored()).toContain(row);
+    expect(stored()).not.toMatch(/keller|mail\.example/);
+    await ask(maria, 'DELETE', '/mail');
+    expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, topics: [] });
+    expect(stored()).not.toContain(row);
+  });
+
+  it('is one address and nothing else', async () => {
+    for (const address of [
+      'maria@mail.example\r\nBcc: all@mail.example',
+      'maria@mail.example, all@mail.example',
+      'Maria <maria@mail.example>',
+      '"a b"@mail.example',
+      'maria@[127.0.0.1]',
+      'maria',
+      `${'m'.repeat(65)}@mail.example`,
+    ])
+      expect((await choose(maria, address)).status, address).toBe(400);
+    expect(smtp.inbox).toEqual([]);
+  });
+
+  it('gets few codes an hour, whoever names it, and none works for long', async () => {
+    for (let n = 0; n < CODES_PER_HOUR; n++) expect((await choose(maria, ADDRESS)).status).toBe(200);
+    expect((await choose(maria, 'other@mail.example')).status).toBe(429);
+    expect((await choose(alice, ADDRESS.toUpperCase())).status).toBe(429);
+    expect(smtp.inbox).toHaveLength(CODES_PER_HOUR);
+    served.clock.advance(CODE_LIFETIME_MS);
+    tokens.set(maria, await served.signIn(maria));
+    const late = await ask(maria, 'POST', '/mail/confirmation', { code: codeIn() });
+    expect(late.json()).toEqual({ isConfirmed: false });
+  });
+});
+
+describe('people are told', () => {
+  it('of an emergency at once, and of the rest in one mail in some hours; nothing in it is about anybody', async () => {
+    await subscribe(maria, ADDRESS);
+    await subscribe(alice, 'alice@mail.example', { topics: ['emergency'] });
+    await subscribe(office, 'office@mail.example', { language: 'ar' });
+    commit(news);
+    await soon(() => smtp.inbox.map(({ text }) => text.split('\n')[0])).toEqual([
+      'Something new is waiting for you at North Hospital.',
+    ]);
+    commit(news, news, { kind: 'request', people: [maria.id, alice.id] });
+    commit(emergency);
+    await soon(() => smtp.inbox.map(({ to }) => to).toSorted()).toEqual([
+      `<${ADDRESS}>`,
+      `<${ADDRESS}>`,
+      '<office@mail.example>',
+    ]);
+    expect(smtp.inbox.map(({ text }) => text).join()).toContain('Something urgent is waiting for you');
+    expect(smtp.inbox.map(({ text }) => text).join()).toContain('أمر عاجل ينتظرك');
+    served.clock.advance(GATHER_MS / 2);
+    expect(smtp.inbox).toHaveLength(3);
+    await later(() => smtp.inbox.at(-1)?.text.split('\n')[0]).toBe(
+      '3 new things are waiting for you at North Hospital.',
+    );
+    const all = smtp.inbox.map(({ headers, text }) => headers + text).join('\n');
+    expect(all).toContain(`http://north.localhost:${served.port}`);
+    expect(all).not.toMatch(/emergency|record|patient|doctor|result|message for|[0-9a-f]{64}/i);
+  });
+
+  it('of an answer under a share, which is in no block', async () => {
+    await subscribe(alice, 'alice@mail.example');
+    await subscribe(maria, ADDRESS, { topics: ['emergency'] });
+    for (const { id } of [maria, office, alice]) services.emit({ kind: 'advice', reader: id });
+    await soon(() => smtp.inbox.map(({ to }) => to)).toEqual(['<alice@mail.example>']);
+    expect(smtp.inbox[0]?.text).toContain('Something new is waiting for you');
+  });
+
+  it('of what happened while the node was away, and once', async () => {
+    await subscribe(maria, ADDRESS);
+    await served.dashboard.stop();
+    height += 1;
+    services.news.set(height, [emergency]);
+    services.current = services.statusWith(4, { height });
+    await start();
+    served.clock.advance(0);
+    await soon(() => smtp.inbox.length).toBe(1);
+    await served.dashboard.stop();
+    await start();
+    commit();
+    expect(smtp.inbox).toHaveLength(1);
+  });
+
+  it.each(['is-busy', 'hangs-up'] as const)(
+    'later when the mail server %s; the log says it by code alone',
+    async (mood) => {
+      await subscribe(maria, ADDRESS);
+      smtp.mood = mood;
+      const failed = () => served.logger.lines.filter(({ event }) => event === 'mail-not-sent');
+      commit(emergency);
+      await soon(() => failed().length).toBe(1);
+      expect((await choose(maria, 'new@mail.example')).status).toBe(503);
+      smtp.mood = 'takes';
+      await later(() => smtp.inbox.length).toBe(1);
+      expect(failed()[0]?.facts['code']).toMatch(/^E[A-Z]+$/);
+      expect(JSON.stringify(served.logger.lines)).not.toMatch(/keller|mail\.example/);
+    },
+  );
+
+  it('of an alert at once, whatever topics they chose', async () => {
+    await subscribe(maria, ADDRESS, { topics: [] });
+    commit({ kind: 'alert', people: [maria.id] });
+    await soon(recipients).toEqual([`<${ADDRESS}>`]);
+    expect(smtp.inbox[0]?.text).toContain('Something urgent is waiting for you');
+  });
+
+  it('of something urgent while they are suspended, but of nothing else', async () => {
+    await subscribe(maria, ADDRESS);
+    await subscribe(alice, 'alice@mail.example');
+    services.addAccount(maria, 'suspended', { home: services.nodeId });
+    commit({ kind: 'news', people: [maria.id, alice.id] });
+    await soon(recipients).toEqual(['<alice@mail.example>']);
+    commit(emergency);
+    await soon(recipients).toEqual(['<alice@mail.example>', `<${ADDRESS}>`]);
+    expect(smtp.inbox[1]?.text).toContain('Something urgent is waiting for you');
+  });
+});
+
+describe('a refused mail', () => {
+  const failures = () => served.logger.lines.filter(({ event }) => event === 'mail-not-sent').length;
+
+  it.each([
+    ['is deferred', '450 4.1.2 Recipient address rejected: Domain not found', soon],
+    ['makes the server hang up', '', later],
+  ])('does not hold up the mail of others when its address %s', async (_, reply, wait) => {
+    // The queue is ordered by id, so the refused address comes first.
+    const [first, second] = [maria, alice].toSorted((a, b) => Buffer.compare(a.id, b.id)) as [Person, Person];
+    await subscribe(first, 'first@mail.example');
+    await subscribe(second, 'second@mail.example');
+    smtp.refusals.set('first@mail.example', reply);
+    commit({ kind: 'emergency', people: [first.id, second.id] });
+    await wait(recipients).toEqual(['<second@mail.example>']);
+    expect(smtp.attempts[0]).toBe('<first@mail.example>');
+    commit({ kind: 'emergency', people: [second.id] });
+    await wait(() => smtp.inbox.length).toBe(2);
+    smtp.refusals.clear();
+    await later(() => recipients().at(-1)).toBe('<first@mail.example>');
+  });
+
+  it.each([
+    '530 5.7.0 Authentication required',
+    '554 5.7.1 Relay access denied',
+    '553 5.1.8 Sender address rejected: Domain not found',
+    '550 5.1.0 Sender address rejected: User unknown',
+    '550 relay not permitted',
+  ])('is sent again after "%s"', async (reply) => {
+    await subscribe(maria, ADDRESS);
+    smtp.refusals.set(ADDRESS, reply);
+    commit(emergency);
+    await soon(failures).toBe(1);
+    smtp.refusals.clear();
+    await later(recipients).toEqual([`<${ADDRESS}>`]);
+  });
+
+  it('is dropped when the server says that the address does not exist', async () => {
+    await subscribe(alice, 'alice@mail.example');
+    await subscribe(maria, ADDRESS);
+    smtp.refusals.set('alice@mail.example', '550 5.1.1 User unknown');
+    commit({ kind: 'emergency', people: [alice.id] });
+    await soon(failures).toBe(1);
+    smtp.refusals.clear();
+    served.clock.advance(GATHER_MS);
+    // An urgent mail that still waited would go out before this one.
+    commit(news);
+    await soon(recipients).toEqual([`<${ADDRESS}>`]);
+  });
+});
+
+describe('an address goes', () => {
+  const isKept = (): boolean => stored().includes(Buffer.from(maria.id).toString('latin1'));
+
+  it('with the account, in the block that says so', async () => {
+    await subscribe(maria, ADDRESS);
+    commit({ kind: 'gone', people: [maria.id] });
+    expect(isKept()).toBe(false);
+  });
+
+  it('when an old disk comes back after its owner went elsewhere', async () => {
+    await subscribe(maria, ADDRESS);
+    await served.dashboard.stop();
+    services.addAccount(maria, 'active', { home: idOf('East Clinic') });
+    await start();
+    expect(isKept()).toBe(false);
+  });
+
+  it('with the key of the node', async () => {
+    await subscribe(maria, ADDRESS);
+    await served.dashboard.stop();
+    const other = ownBoxes({ backend, keys: deriveNodeKeys(backend, sha256(utf8('new node'))) });
+    Object.assign(services, { ownBoxes: other });
+    await start();
+    expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: true, topics: [] });
+    expect(isKept()).toBe(false);
+  });
+
+  it('with the mail server', async () => {
+    await subscribe(maria, ADDRESS);
+    await served.dashboard.stop();
+    await start(false);
+    expect(isKept()).toBe(false);
+    expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: false, topics: [] });
+    expect((await choose(maria, ADDRESS)).status).toBe(404);
+  });
+});

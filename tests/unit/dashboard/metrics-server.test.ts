@@ -1,0 +1,93 @@
+import { readFileSync } from 'node:fs';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { createMonitor } from '#dashboard';
+import type { Monitor } from '../../../dashboard/metrics-server.ts';
+import { FakeServices } from './fake-services.ts';
+import { ManualClock, recordingLogger } from './harness.ts';
+
+const services = new FakeServices();
+let monitor: Monitor;
+let base: string;
+
+beforeEach(async () => {
+  services.current = services.statusWith(4, { rules: { inForce: 1, known: 2, next: null, coming: 2 } });
+  monitor = createMonitor({
+    services,
+    host: '127.0.0.1',
+    port: 0,
+    freeBytes: () => Promise.resolve(7_000_000_000),
+    certificateExpiresAtMs: () => 1_900_000_000_000,
+    mailFigures: () => ({ sent: 3, failed: 1, waiting: 2 }),
+    clock: new ManualClock(),
+    logger: recordingLogger(),
+  });
+  base = `http://127.0.0.1:${(await monitor.start()).port}`;
+});
+afterEach(async () => monitor.stop());
+
+const linesAt = async (path: string): Promise<string[]> =>
+  (await (await fetch(`${base}${path}`)).text()).split('\n');
+
+describe('health', () => {
+  it('is alive while it answers, and ready while the network decides', async () => {
+    expect((await fetch(`${base}/healthz`)).status).toBe(200);
+    expect((await fetch(`${base}/readyz`)).status).toBe(200);
+    services.current = services.statusWith(2);
+    const ready = await fetch(`${base}/readyz`);
+    expect([ready.status, await ready.json()]).toEqual([
+      503,
+      { condition: 'stopped', reachable: 2, quorum: 3 },
+    ]);
+    expect((await fetch(`${base}/healthz`)).status).toBe(200);
+  });
+
+  it('says what is here to whoever asks for something else', async () => {
+    const other = await fetch(`${base}/api/v1/status`);
+    expect([other.status, await other.text()]).toEqual([404, expect.stringContaining('/metrics')]);
+    expect((await fetch(`${base}/metrics`, { method: 'POST' })).status).toBe(405);
+  });
+});
+
+describe('figures', () => {
+  it('are those of the status, as it is when they are asked for', async () => {
+    expect(await linesAt('/metrics')).toEqual(
+      expect.arrayContaining([
+        'phr_working 1',
+        'phr_members_in_reach 4',
+        'phr_records 1204',
+        'phr_records_short 0',
+        'phr_mails_failed 1',
+      ]),
+    );
+    const { copies: _, ...uncounted } = services.statusWith(2);
+    services.current = uncounted;
+    const lines = await linesAt('/metrics');
+    expect(lines).toEqual(expect.arrayContaining(['phr_working 0', 'phr_members_in_reach 2']));
+    // Nobody has counted yet: that is not "none".
+    expect(lines.filter((line) => line.startsWith('phr_records'))).toEqual([]);
+  });
+
+  it('count answers by route and refusals by code', async () => {
+    monitor.answered({ route: 'GET /head', durationMs: 7 });
+    monitor.answered({ route: '', code: 'not-found', durationMs: 1 });
+    expect(await linesAt('/metrics')).toEqual(
+      expect.arrayContaining([
+        'phr_http_request_seconds_bucket{le="0.01",route="GET /head"} 1',
+        'phr_http_refusals_total{code="not-found"} 1',
+        'phr_disk_free_bytes 7000000000',
+        'phr_certificate_end_seconds 1900000000',
+      ]),
+    );
+  });
+
+  it('that alarms and charts ask for are there', async () => {
+    monitor.answered({ route: 'GET /head', code: 'no-quorum', durationMs: 7 });
+    const told = new Set((await linesAt('/metrics')).map((line) => /^\w+/.exec(line)?.[0]));
+    for (const file of ['alerts.yml', 'grafana.json']) {
+      const text = readFileSync(new URL(`../../../docs/monitoring/${file}`, import.meta.url), 'utf8');
+      const asked = text.match(/\b(?:phr|process|nodejs)_\w+/g) ?? [];
+      expect(asked.length).toBeGreaterThan(8);
+      expect(asked.filter((name) => !told.has(name))).toEqual([]);
+    }
+  });
+});

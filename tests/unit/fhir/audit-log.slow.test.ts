@@ -1,0 +1,120 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { toHex } from '#crypto';
+import { RULES_KNOWN } from '#consensus/ledger';
+import type { PhrClient } from '#client/sdk';
+import { reportDirectory } from '../../../cli/commands/fhir/audit-queue.ts';
+import { until } from '../../until.ts';
+import { admit, failure, openClinic } from '../sdk/support/clinic.ts';
+import { callerOf, recordOf, refusal, resourcesOf, routerOf } from './router-fixture.ts';
+
+const HOUR_MS = 3_600_000;
+
+const subject = { reference: 'Patient/elsewhere' };
+const RECORDS = [
+  { resourceType: 'Observation', id: 'a', status: 'final', code: { text: 'Viral load' }, subject },
+  { resourceType: 'AllergyIntolerance', id: 'b', code: { text: 'Penicillin' }, patient: subject },
+].map((resource) => recordOf(resource));
+
+async function scene(rules = RULES_KNOWN) {
+  const clinic = await openClinic(rules);
+  const { maria } = clinic;
+  const patient = maria.keys.id;
+  const uploaded = await maria.records.upload({ patient, records: RECORDS });
+  const [result = '', allergy = ''] = uploaded.map(({ recordId }) => toHex(recordId));
+  const serve = (client: PhrClient = clinic.alice) => {
+    const router = routerOf(client);
+    onTestFinished(() => router.close());
+    return callerOf(router);
+  };
+  /** The records that the lines of this action name, in the order of the lines. */
+  const named = async (action = 'open'): Promise<string[]> =>
+    (await maria.audit.whoHasSeen(patient)).lines
+      .filter((line) => line.action === action)
+      .flatMap(({ records }) => records.map(toHex).toSorted());
+  return { ...clinic, patient, result, allergy, both: [result, allergy].toSorted(), serve, named };
+}
+
+describe('a doctor’s FHIR server', () => {
+  it('gives out no record of a suspended patient without a line in her list', async () => {
+    const { administrators, patient, both, serve, named } = await scene();
+    await administrators[0]!.people.suspend(patient);
+    expect((await serve()('GET', 'Observation')).body.total).toBe(1);
+    await administrators[0]!.people.reinstate(patient);
+    expect(await named()).toEqual(both);
+  });
+
+  it('refuses a suspended patient under earlier rules, and says that a search of all patients is incomplete', async () => {
+    const { network, administrators, alice, patient, serve } = await scene(3);
+    const tom = await admit(network, 'tom', 'patient');
+    await administrators[0]!.care.assign(tom.keys.id, alice.keys.id);
+    await tom.care.acceptAssignment(alice.keys.id);
+    await tom.records.upload({ patient: tom.keys.id, records: RECORDS });
+    await administrators[0]!.people.suspend(patient);
+    const call = serve();
+    expect((await refusal(call('GET', `Observation?patient=${toHex(patient)}`))).status).toBe(403);
+    expect((await call('GET', 'Observation')).body).toMatchObject({
+      total: 1,
+      meta: { tag: [{ code: 'incomplete' }] },
+    });
+    await administrators[0]!.people.reinstate(patient);
+    expect((await call('GET', 'Observation')).body).toMatchObject({
+      total: 2,
+      meta: { tag: [{ code: 'complete' }] },
+    });
+  });
+
+  it('names again what it serves from memory after an hour, by every route', async () => {
+    const { network, patient, result, allergy, serve, named } = await scene();
+    const call = serve();
+    await call('GET', 'Observation');
+    const routes = [
+      ['Observation', result],
+      [`Observation/${result}`, result],
+      [`Observation/${result}/_history`, result],
+      ['Observation/_history', result],
+      ['Observation/$lastn', result],
+      [`Patient/${toHex(patient)}/$everything?_type=AllergyIntolerance`, allergy],
+      [`Patient/${toHex(patient)}/$summary`, allergy],
+    ] as const;
+    for (const [route, record] of routes) {
+      const before = (await named()).length;
+      network.timeMs += HOUR_MS;
+      await call('GET', route);
+      const added = (await named()).slice(before);
+      expect(added, route).toContain(record);
+      if (!route.endsWith('$summary')) expect(added, route).toHaveLength(1);
+      await call('GET', route);
+      expect(await named(), route).toHaveLength(before + added.length);
+    }
+  });
+
+  it('names the records of a bulk export before its files can be fetched', async () => {
+    const { result, serve, named } = await scene();
+    const call = serve();
+    const begun = await call('GET', '$export?_type=Observation', { headers: { prefer: 'respond-async' } });
+    await until(async () =>
+      expect((await call('GET', begun.headers['content-location'] ?? '')).status).toBe(200),
+    );
+    expect(await named('export')).toEqual([result]);
+  });
+
+  it('reads without a quorum only with a queue on disk, which its next start sends', async () => {
+    const { network, maria, alice, patient, both, serve, named } = await scene();
+    const directory = mkdtempSync(join(tmpdir(), 'phr-audit-queue-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const start = () => serve(network.client(alice.keys, { reportStore: reportDirectory(directory) }));
+    network.tampering = { isStopped: true };
+    expect(await failure(serve()('GET', 'Observation'))).toBe('no-quorum');
+    expect(resourcesOf(await start()('GET', 'Observation'))).toHaveLength(1);
+    expect(readdirSync(directory)).toHaveLength(2);
+    network.tampering = {};
+    await maria.care.endAssignment(patient, alice.keys.id);
+    expect(await named()).toEqual([]);
+    start();
+    await until(() => expect(readdirSync(directory)).toEqual([]));
+    expect(await named()).toEqual(both);
+  });
+});

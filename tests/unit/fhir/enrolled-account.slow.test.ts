@@ -1,0 +1,133 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, vi } from 'vitest';
+import { derivePersonKeys } from '#crypto';
+import { deviceAnswer } from '#client/sdk';
+import { runCli } from '#cli';
+import { ENROLLED_SCOPES, EnrolledAccount, Router } from '#client/fhir';
+import { everything, openClinic } from '../sdk/support/clinic.ts';
+import { urlOf } from '../sdk/support/fake-responses.ts';
+import { PASSPHRASE, Ward } from '../gateway/gateway-fixture.ts';
+import { callerOf, entriesOf } from './router-fixture.ts';
+import { until } from '../../until.ts';
+
+const SYSTEM = 'urn:hospital:patients';
+const CATEGORY = 'http://terminology.hl7.org/CodeSystem/observation-category';
+const result = (value: number, subject: object = { identifier: { system: SYSTEM, value: 'mrn-7' } }) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  category: [
+    {
+      coding: [{ system: CATEGORY, code: 'laboratory' }],
+    },
+  ],
+  code: { coding: [{ system: 'http://loinc.org', code: '2339-0' }], text: 'Glucose' },
+  subject,
+  effectiveDateTime: '2026-11-20T08:00:00+01:00',
+  valueQuantity: { value, unit: 'mmol/L' },
+});
+
+describe('a system of the hospital that patients have enrolled', () => {
+  it('writes results for them, each once, and can read nothing', async () => {
+    const { network, maria, alice } = await openClinic();
+    const { backend } = network;
+    const keys = derivePersonKeys(backend, backend.random(32));
+    const patient = maria.keys.id;
+    await maria.care.enrolDevice({
+      ...deviceAnswer(backend, { chainId: maria.chainId, patient }, keys),
+      categories: ['laboratory', 'other'],
+      months: ['2026-11', 'all'],
+    });
+    const open = () => {
+      const enrolment = { number: 'mrn-7', patient, client: network.client(keys) };
+      const account = new EnrolledAccount([enrolment], SYSTEM);
+      return callerOf(
+        new Router({ account, scopes: ENROLLED_SCOPES, version: '1', onFailure: () => undefined }),
+      );
+    };
+    const call = open();
+    const written = await call('POST', 'Observation', { body: result(5.1) });
+    expect(written).toMatchObject({ status: 201, body: undefined });
+    const entry = [result(5.2), result(5.3)].map((resource) => ({
+      resource,
+      request: { method: 'POST', url: 'Observation' },
+    }));
+    const bundle = { resourceType: 'Bundle', type: 'transaction', entry };
+    const first = entriesOf(await call('POST', '', { body: bundle }));
+    // After a restart it knows nothing but what the ledger says.
+    const again = entriesOf(await open()('POST', '', { body: bundle }));
+    expect(again.map(({ response }) => response.location)).toEqual(
+      first.map(({ response }) => response.location),
+    );
+
+    const wanted = { ...everything(patient), keywords: '*' } as const;
+    const { hits } = await alice.records.search(wanted);
+    expect(hits).toHaveLength(3);
+    const texts = (await alice.records.openAll(hits)).map(({ resource }) =>
+      new TextDecoder().decode(resource),
+    );
+    expect(texts.every((text) => text.includes('Glucose'))).toBe(true);
+
+    const address = (written.headers['location'] ?? '').replace(/^.*fhir\/|\/_history.*$/g, '');
+    for (const question of [
+      address,
+      'Observation',
+      `Patient/${address.split('/')[1]}/$everything`,
+      '$export',
+      'Subscription',
+    ])
+      await expect(call('GET', question, { headers: { prefer: 'respond-async' } })).rejects.toMatchObject({
+        status: 403,
+      });
+    await expect(network.client(keys).records.openAll(hits)).rejects.toMatchObject({ code: 'no-access' });
+    const stranger = { identifier: { system: SYSTEM, value: 'mrn-8' } };
+    await expect(call('POST', 'Observation', { body: result(1, stranger) })).rejects.toMatchObject({
+      status: 422,
+    });
+  });
+
+  it('is served by phr fhir out of the folder of its enrolments', async () => {
+    const ward = await Ward.open();
+    const file = (name: string, text: string): string => {
+      writeFileSync(join(ward.directory, name), text);
+      return join(ward.directory, name);
+    };
+    const token = 'a-token-of-a-test-that-is-long-enough-0123';
+    const [direct, throughNetwork] = [globalThis.fetch, ward.network.fetchOf()];
+    vi.spyOn(globalThis, 'fetch').mockImplementation(async (input, init) =>
+      urlOf(input).startsWith('https://node.test/')
+        ? await throughNetwork(input, init)
+        : await direct(input, init),
+    );
+    const stop = new AbortController();
+    let said = '';
+    const words = ['fhir', '--data', ward.directory, '--number-system', SYSTEM, '--port', '0'];
+    const files = ['--passphrase-file', file('pass', PASSPHRASE), '--token-file', file('token', token)];
+    const ended = runCli(
+      [...words, ...files],
+      { out: (text) => void (said += text), err: () => undefined, cwd: '/', signal: stop.signal },
+      () => Promise.reject(new Error('no node in this test')),
+    );
+    try {
+      await until(() => expect(said).toContain('started'));
+      const { url } = JSON.parse(said) as { url: string };
+      const vital = { coding: [{ system: CATEGORY, code: 'vital-signs' }] };
+      const subject = { identifier: { system: SYSTEM, value: 'default' } };
+      const answer = await fetch(`${url}/Observation`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${token}` },
+        body: JSON.stringify({ ...result(37, subject), category: [vital] }),
+      });
+      expect([answer.status, await answer.text()]).toEqual([201, '']);
+      const { rest } = (await (await fetch(`${url}/metadata`)).json()) as {
+        rest: { resource: { interaction: object[] }[] }[];
+      };
+      expect(rest[0]?.resource[0]?.interaction).toEqual([{ code: 'create' }]);
+    } finally {
+      stop.abort();
+      expect(await ended).toBe(0);
+      vi.restoreAllMocks();
+      await ward.close();
+    }
+  });
+});

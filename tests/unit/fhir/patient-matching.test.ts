@@ -1,0 +1,144 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { admit } from '../sdk/support/clinic.ts';
+import { callerOf, entriesOf, openDoor, recordOf, refusal, routerOf } from './router-fixture.ts';
+import type { Answer, Door } from './router-fixture.ts';
+
+const FAMILY = { system: 'urn:insurance', value: 'F-1' };
+const number = (value: string) => ({ system: 'urn:hospital', value });
+const glucose = (more = {}) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: { text: 'Glucose' },
+  valueQuantity: { value: 4, unit: 'mmol/L' },
+  ...more,
+});
+
+let door: Door;
+let olga: string;
+const post = (resource: { resourceType: string }): Promise<Answer> =>
+  door.call('POST', resource.resourceType, { body: resource });
+const transaction = (...entry: unknown[]): Promise<Answer> =>
+  door.call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
+
+/** A mother and her daughter, who share the number of their insurance. */
+beforeAll(async () => {
+  const mother = { resourceType: 'Patient', birthDate: '1970-05-01', identifier: [number('1'), FAMILY] };
+  door = await openDoor([recordOf(mother)]);
+  const { alice, administrators, network } = door;
+  const daughter = await admit(network, 'olga', 'patient');
+  const { id } = daughter.keys;
+  olga = toHex(id);
+  const record = recordOf({ resourceType: 'Patient', birthDate: '1999', identifier: [number('2'), FAMILY] });
+  await daughter.records.upload({ patient: id, records: [record] });
+  await administrators[0]?.care.assign(id, alice.keys.id);
+  await daughter.care.acceptAssignment(alice.keys.id);
+  door = { ...door, call: callerOf(routerOf(alice)) };
+}, 60_000);
+
+describe('whose a resource is that comes through the FHIR door', () => {
+  it.each([
+    ['a number that two patients have', { reference: 'Patient?identifier=urn:insurance|F-1' }, 412],
+    ['that number as an identifier', { identifier: FAMILY }, 412],
+    [
+      'the address of one and the number of another',
+      { reference: 'Patient?identifier=urn:hospital|1', identifier: number('2') },
+      412,
+    ],
+    ['a group', { reference: 'Group/1' }, 422],
+    ['a name alone', { display: 'Olga' }, 422],
+    ['an address that can not be read', { reference: 'Patient?identifier=%zz' }, 422],
+  ])('is not guessed from %s', async (_, subject, status) => {
+    const error = await refusal(post(glucose({ subject })));
+    expect([error.status, error.issues[0]?.expression]).toEqual([status, 'Observation.subject']);
+  });
+
+  it('is found by a number without its system, where one patient has it', async () => {
+    const { body } = await post(glucose({ subject: { reference: 'Patient?identifier=2' } }));
+    expect(body.subject.reference).toBe(`Patient/${olga}`);
+  });
+
+  it('is found among all who take part in an appointment', async () => {
+    const participant = ['Practitioner/7', `Patient/${olga}`].map((reference) => ({
+      actor: { reference },
+      status: 'accepted',
+    }));
+    const made = await post({ resourceType: 'Appointment', status: 'booked', participant } as never);
+    expect(made.status).toBe(201);
+    const found = await door.call('GET', `Appointment?patient=Patient/${olga}`);
+    expect(found.body.total).toBe(1);
+  });
+
+  it('is that of the patient whose device measured', async () => {
+    const device = `urn:uuid:${crypto.randomUUID()}`;
+    const create = (resource: { resourceType: string }, fullUrl?: string) => ({
+      fullUrl,
+      resource,
+      request: { method: 'POST', url: resource.resourceType },
+    });
+    const pump = { resourceType: 'Device', patient: { reference: `Patient/${olga}` } };
+    const done = await transaction(create(pump, device), create(glucose({ subject: { reference: device } })));
+    expect(entriesOf(done).map(({ response }) => response.status)).toEqual(['201 Created', '201 Created']);
+  });
+
+  it('does not follow a number to somebody who was born on another day', async () => {
+    const patient = `urn:uuid:${crypto.randomUUID()}`;
+    const sent = (birthDate: string): Promise<Answer> =>
+      transaction(
+        {
+          fullUrl: patient,
+          resource: { resourceType: 'Patient', birthDate, identifier: [number('2')] },
+          request: { method: 'POST', url: 'Patient' },
+        },
+        {
+          resource: glucose({ subject: { reference: patient }, effectiveDateTime: birthDate }),
+          request: { method: 'POST', url: 'Observation' },
+        },
+      );
+    expect((await refusal(sent('1970-05-01'))).issues[0]?.expression).toBe(
+      'Bundle.entry[0].resource.birthDate',
+    );
+    expect(entriesOf(await sent('1999-12-24'))).toHaveLength(2);
+  });
+
+  it('can not be changed into somebody who is not here', async () => {
+    const { body } = await post(
+      glucose({ subject: { reference: `Patient/${olga}` }, issued: '2026-01-01T00:00:00Z' }),
+    );
+    const moved = { ...body, subject: { reference: 'Patient/elsewhere' } };
+    const error = await refusal(door.call('PUT', `Observation/${body.id}`, { body: moved }));
+    expect([error.status, error.issues[0]?.expression]).toEqual([422, 'Observation.subject']);
+  });
+});
+
+describe('deletions through the FHIR door', () => {
+  const create = (value: number): Promise<Answer> =>
+    post(
+      glucose({
+        subject: { reference: `Patient/${olga}` },
+        valueInteger: undefined,
+        note: [{ text: `${value}` }],
+      }),
+    );
+
+  it('leave what has changed since the caller saw it', async () => {
+    const { body } = await create(1);
+    const address = `Observation/${body.id}`;
+    await door.call('PUT', address, { body: { ...body, status: 'amended' } });
+    const headers = { 'if-match': 'W/"1"' };
+    expect((await refusal(door.call('DELETE', address, { headers }))).status).toBe(412);
+    const request = { method: 'DELETE', url: address, ifMatch: 'W/"1"' };
+    expect((await refusal(transaction({ request }))).status).toBe(412);
+    expect((await door.call('GET', address)).body.status).toBe('amended');
+  });
+
+  it('leave what the same transaction creates anew', async () => {
+    const { body } = await create(2);
+    const { id: _, meta: _meta, ...resource } = body;
+    const address = `Observation/${body.id}`;
+    const remove = { request: { method: 'DELETE', url: address } };
+    await transaction(remove, { resource, request: { method: 'POST', url: 'Observation' } });
+    expect((await door.call('GET', address)).status).toBe(200);
+    expect((await refusal(transaction(remove, remove))).issues[0]?.code).toBe('duplicate');
+  });
+});

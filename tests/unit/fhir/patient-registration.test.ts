@@ -1,0 +1,124 @@
+import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { derivePersonKeys, rootFromRecoveryCode, toHex } from '#crypto';
+import { PatientRegistration, PersonAccount, Router } from '#client/fhir';
+import type { RegisteredPatient } from '#client/fhir';
+import { callerOf, entriesOf, openDoor, refusal } from './router-fixture.ts';
+import type { Answer, Door } from './router-fixture.ts';
+
+const JOHN = {
+  resourceType: 'Patient',
+  name: [{ family: 'Smith', given: ['John', 'A.'] }],
+  gender: 'male',
+  birthDate: '1974-12-25',
+};
+
+let door: Door;
+let router: Router;
+let call: Door['call'];
+const codes: RegisteredPatient[] = [];
+const failures: unknown[] = [];
+const onFailure = (error: unknown): void => void failures.push(error);
+
+beforeAll(async () => {
+  door = await openDoor([]);
+  const { administrators, alice, network } = door;
+  const others = network.administrators.slice(1).map(([keys], i) => network.client(keys, { node: i + 1 }));
+  for (const other of others) await other.identities.publishKey();
+  const registration = new PatientRegistration({
+    doctor: alice,
+    administrator: administrators[0]!,
+    clientOf: (keys) => network.client(keys),
+    keep: (patient) => void codes.push(patient),
+  });
+  const account = new PersonAccount(alice, onFailure, registration);
+  router = new Router({ version: '1', account, onFailure });
+  call = callerOf(router);
+}, 60_000);
+
+const post = (resource: { resourceType: string }): Promise<Answer> =>
+  call('POST', resource.resourceType, { body: resource });
+
+describe('a program that creates patients', () => {
+  it('has them registered, writes about them, and finds them again', async () => {
+    const created = await post(JOHN);
+    const { id } = created.body;
+    expect([created.status, created.body]).toMatchObject([201, { name: JOHN.name, gender: 'male' }]);
+    const subject = { reference: `Patient/${id}` };
+    const weight = { resourceType: 'Observation', status: 'final', code: { text: 'Weight' }, subject };
+    expect((await post(weight)).status).toBe(201);
+    expect(
+      (await call('GET', 'Patient?family=smith&birthdate=1974-12-25')).body.entry?.[0]?.resource.id,
+    ).toBe(id);
+    expect(await post(JOHN)).toMatchObject({ status: 200, body: { id } });
+    // The patient takes the account over with the code, and has the whole record.
+    const [{ recoveryCode, name, ...kept }] = codes as [RegisteredPatient];
+    expect([name, kept]).toEqual(['John A. Smith', { id, birthDate: '1974-12-25' }]);
+    const john = door.network.client(
+      derivePersonKeys(door.alice.backend, rootFromRecoveryCode(recoveryCode)),
+    );
+    expect(toHex(john.keys.id)).toBe(id);
+    const own = callerOf(
+      new Router({ version: '1', account: new PersonAccount(john, onFailure), onFailure }),
+    );
+    expect((await own('GET', 'Observation')).body.total).toBe(1);
+    expect(failures).toEqual([]);
+  });
+
+  it('creates one with results in the same Bundle', async () => {
+    const patient = `urn:uuid:${crypto.randomUUID()}`;
+    const entry = [
+      { fullUrl: patient, resource: { resourceType: 'Patient', name: [{ text: 'Ana' }] } },
+      { resource: { resourceType: 'Condition', code: { text: 'Asthma' }, subject: { reference: patient } } },
+    ].map((one) => ({ ...one, request: { method: 'POST', url: one.resource.resourceType } }));
+    const done = await call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
+    const [ana, asthma] = entriesOf(done);
+    expect([ana?.response.status, asthma?.response.status]).toEqual(['201 Created', '201 Created']);
+    expect(asthma?.resource.subject.reference).toBe(`Patient/${ana?.resource.id}`);
+  });
+
+  it('goes on where it was when the network fails in the middle', async () => {
+    const before = codes.length;
+    const { care } = door.administrators[0]!;
+    const assign = vi.spyOn(care, 'assign').mockRejectedValueOnce(new Error('away'));
+    const eve = { resourceType: 'Patient', name: [{ family: 'Eve' }] };
+    await expect(post(eve)).rejects.toThrow('away');
+    expect((await post(eve)).status).toBe(201);
+    expect([assign.mock.calls.length, codes.length]).toEqual([2, before + 1]);
+  });
+
+  it('has one patient when the rest of the Bundle was refused at first', async () => {
+    const before = codes.length;
+    const patient = `urn:uuid:${crypto.randomUUID()}`;
+    const send = async (reference: string): Promise<Answer> => {
+      const entry = [
+        { fullUrl: patient, resource: { resourceType: 'Patient', name: [{ family: 'Iva' }] } },
+        { resource: { resourceType: 'Condition', code: { text: 'Asthma' }, subject: { reference } } },
+      ].map((one) => ({ ...one, request: { method: 'POST', url: one.resource.resourceType } }));
+      return await call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
+    };
+    expect((await refusal(send('Group/1'))).status).toBe(422);
+    expect(entriesOf(await send(patient)).map(({ response }) => response.status)).toEqual([
+      '201 Created',
+      '201 Created',
+    ]);
+    expect(codes.length).toBe(before + 1);
+  });
+
+  it('is told of a duplicate without the account number, and of a missing name', async () => {
+    const again = { ...JOHN, telecom: [{ system: 'phone', value: '555' }] };
+    const duplicate = await refusal(post(again));
+    expect(duplicate).toMatchObject({ status: 409, issues: [{ code: 'duplicate' }] });
+    expect(JSON.stringify(duplicate)).toContain('registered already');
+    expect(JSON.stringify(duplicate)).not.toMatch(/[0-9a-f]{16}/);
+    const nameless = { resourceType: 'Patient', gender: 'male' };
+    expect((await refusal(post(nameless))).issues[0]?.expression).toBe('Patient.name');
+  });
+
+  it('creates none with a token for one patient', async () => {
+    const before = codes.length;
+    const app = callerOf(router, door.patient);
+    const body = { ...JOHN, birthDate: '1975-01-01' };
+    const refused = await refusal(app('POST', 'Patient', { body, scopes: 'patient/*.cruds' }));
+    expect([refused.status, codes.length]).toEqual([422, before]);
+  });
+});

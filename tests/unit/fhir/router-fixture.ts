@@ -1,0 +1,136 @@
+import { readFileSync } from 'node:fs';
+import { toHex } from '#crypto';
+import type { PhrClient, UploadRecord } from '#client/sdk';
+import { categoryOf, clinicalMonthOf, keywordsOf, parseBundle } from '#client/clinical';
+import { Access, FhirError, PersonAccount, Router } from '#client/fhir';
+import type { RouterInit } from '#client/fhir';
+import { openClinic } from '../sdk/support/clinic.ts';
+import type { Clinic } from '../sdk/support/clinic.ts';
+
+const LUNA = new URL(
+  '../../fixtures/fhir/Luna60_McCullough561_6662f0ca-b617-4e02-8f55-7275e9f49aa0.json',
+  import.meta.url,
+);
+
+export const recordOf = (
+  resource: unknown,
+  bytes: Uint8Array = new TextEncoder().encode(JSON.stringify(resource)),
+): UploadRecord => {
+  const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
+  return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
+};
+
+export const lunaRecords = (): UploadRecord[] =>
+  parseBundle(readFileSync(LUNA)).entries.map(({ bytes, resource }) => recordOf(resource, bytes));
+
+interface Reference {
+  readonly reference: string;
+}
+
+/** What tests read of resources; which of it is there depends on the type. */
+export interface Seen {
+  readonly resourceType: string;
+  readonly id: string;
+  readonly meta: {
+    readonly versionId: string;
+    readonly lastUpdated: string;
+    readonly tag?: readonly { readonly code: string }[];
+  };
+  readonly effectiveDateTime: string;
+  readonly subject: Reference;
+  readonly encounter: Reference;
+  readonly status?: string;
+  readonly code?: object;
+}
+
+export interface SeenBundle extends Seen {
+  readonly type: string;
+  readonly total: number;
+  readonly link: readonly { readonly relation: string; readonly url: string }[];
+  readonly entry?: readonly {
+    readonly fullUrl: string;
+    readonly resource: Seen;
+    readonly response: { readonly status: string; readonly location: string; readonly etag: string };
+  }[];
+  /** Of a CapabilityStatement. */
+  readonly rest: readonly {
+    readonly resource: readonly {
+      readonly type: string;
+      readonly searchParam?: readonly { readonly name: string; readonly type: string }[];
+    }[];
+  }[];
+}
+
+export interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: SeenBundle;
+  /** What is no resource. */
+  readonly text: string;
+}
+
+export const entriesOf = ({ body }: Pick<Answer, 'body'>): NonNullable<SeenBundle['entry']> =>
+  body.entry ?? [];
+export const resourcesOf = (answer: Pick<Answer, 'body'>): Seen[] =>
+  entriesOf(answer).map(({ resource }) => resource);
+
+/** Why the door refused. */
+export async function refusal(run: Promise<unknown>): Promise<FhirError> {
+  const error: unknown = await run.then(
+    () => undefined,
+    (cause: unknown) => cause,
+  );
+  if (error instanceof FhirError) return error;
+  throw new Error('nothing was refused', { cause: error });
+}
+
+export interface Door extends Clinic {
+  readonly patient: string;
+  readonly router: Router;
+  call(
+    method: string,
+    address: string,
+    more?: { body?: unknown; headers?: Record<string, string>; scopes?: string },
+  ): Promise<Answer>;
+}
+
+/** A router at a client, called without HTTP. */
+export function callerOf(router: Router, patient?: string): Door['call'] {
+  return async (method, address, { body, headers = {}, scopes = 'system/*.cruds' } = {}) => {
+    const url = new URL(address, 'http://fhir.test/fhir/');
+    const answer = await router.answer({
+      method,
+      path: url.pathname.replace(/^\/fhir\/?/, ''),
+      query: url.searchParams,
+      body: new TextEncoder().encode(
+        typeof body === 'string' ? body : body === undefined ? '' : JSON.stringify(body),
+      ),
+      base: 'http://fhir.test/fhir',
+      publicBase: 'http://fhir.test/fhir',
+      signal: new AbortController().signal,
+      access: new Access(scopes, patient),
+      header: (name) => headers[name],
+    });
+    return {
+      status: answer.status,
+      headers: answer.headers ?? {},
+      body: answer.resource as unknown as SeenBundle,
+      text: Buffer.from(answer.text?.content ?? '').toString(),
+    };
+  };
+}
+
+/** Maria with the record of a synthetic patient, and the door of Alice, who is in charge of her. */
+export async function openDoor(records: readonly UploadRecord[] = lunaRecords()): Promise<Door> {
+  const clinic = await openClinic();
+  const patient = clinic.maria.keys.id;
+  if (records.length > 0) await clinic.maria.records.upload({ patient, records });
+  const router = routerOf(clinic.alice);
+  return { ...clinic, patient: toHex(patient), router, call: callerOf(router) };
+}
+
+const onFailure = (error: unknown): never => {
+  throw error;
+};
+export const routerOf = (client: PhrClient, notify: RouterInit['notify'] = {}): Router =>
+  new Router({ version: '1', account: new PersonAccount(client, onFailure), notify, onFailure });

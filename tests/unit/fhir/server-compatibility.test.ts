@@ -1,0 +1,142 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { admit } from '../sdk/support/clinic.ts';
+import { callerOf, openDoor, recordOf, refusal, resourcesOf, routerOf } from './router-fixture.ts';
+import type { Answer, Door, SeenBundle } from './router-fixture.ts';
+
+const NUMBER = { system: 'urn:hospital', value: 'MRN-7' };
+const glucose = (value: number, more = {}) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: { text: 'Glucose' },
+  subject: { reference: 'Patient?identifier=urn:hospital|MRN-7' },
+  valueQuantity: { value, unit: 'mmol/L' },
+  ...more,
+});
+
+let door: Door;
+beforeAll(async () => {
+  const patient = { resourceType: 'Patient', id: 'x', identifier: [NUMBER], name: [{ family: 'Berg' }] };
+  door = await openDoor([recordOf(patient)]);
+}, 30_000);
+
+const count = async (question: string): Promise<number> =>
+  (await door.call('GET', `Observation?_summary=count&${question}`)).body.total;
+
+/** What uploaders and apps do at public servers, where they are alone. */
+describe('programs written for another server', () => {
+  it('keeps an id that a program chose, for as long as the resource is there', async () => {
+    const put = (value: number, more = {}): Promise<Answer> =>
+      door.call('PUT', 'Observation/mine-1', { body: glucose(value, { id: 'mine-1', ...more }) });
+    const seen = async (): Promise<unknown[]> => {
+      const { body, headers } = await door.call('GET', 'Observation/mine-1');
+      return [body.id, headers['etag']];
+    };
+    expect(await put(2.1)).toMatchObject({ status: 201, body: { id: 'mine-1' } });
+    expect(await put(2.1)).toMatchObject({ status: 200, headers: { etag: 'W/"1"' } });
+    expect(await put(2.2)).toMatchObject({ status: 200, headers: { etag: 'W/"2"' } });
+    expect(await seen()).toEqual(['mine-1', 'W/"2"']);
+    expect([await count('value-quantity=2.1'), await count('_id=mine-1')]).toEqual([0, 1]);
+
+    expect(await door.call('DELETE', 'Observation/mine-1')).toMatchObject({ status: 204 });
+    expect((await refusal(seen())).status).toBe(410);
+    expect(await count('_id=mine-1')).toBe(0);
+    const past = await door.call('GET', 'Observation/mine-1/_history');
+    expect(past.body.entry?.[0]).toMatchObject({ request: { method: 'DELETE' } });
+    expect((await door.call('GET', 'Observation/mine-1/_history/3')).body.status).toBe('entered-in-error');
+    await put(2.2);
+    expect(await seen()).toEqual(['mine-1', 'W/"4"']);
+  });
+
+  it('takes a Bundle whose resources call each other as they were called elsewhere', async () => {
+    const put = (resource: { resourceType: string; id: string }) => ({
+      resource,
+      request: { method: 'PUT', url: `${resource.resourceType}/${resource.id}` },
+    });
+    const [subject, encounter] = [{ reference: 'Patient/p-1' }, { reference: 'Encounter/e-1' }];
+    const entry = [
+      put({ resourceType: 'Patient', id: 'p-1', identifier: [NUMBER] } as {
+        resourceType: string;
+        id: string;
+      }),
+      put({
+        resourceType: 'Encounter',
+        id: 'e-1',
+        status: 'finished',
+        class: { code: 'AMB' },
+        subject,
+      } as never),
+      put({ ...glucose(2.4, { subject, encounter }), id: 'o-1' }),
+    ];
+    const done = await door.call('POST', '', {
+      body: { resourceType: 'Bundle', type: 'transaction', entry },
+    });
+    expect(resourcesOf(done).map(({ id }) => id)).toEqual([door.patient, 'e-1', 'o-1']);
+    expect(resourcesOf(done)[2]).toMatchObject({
+      subject: { reference: `Patient/${door.patient}` },
+      encounter,
+    });
+  });
+
+  it('learns from a patient who she is, when her record does not say it', async () => {
+    const nina = await admit(door.network, 'nina', 'patient');
+    const call = callerOf(routerOf(nina));
+    const patient = `urn:uuid:${crypto.randomUUID()}`;
+    const name = [{ family: 'Dahl', given: ['Nina'] }];
+    const entry = [
+      {
+        fullUrl: patient,
+        resource: { resourceType: 'Patient', name },
+        request: { method: 'POST', url: 'Patient' },
+      },
+      {
+        // As Synthea has it in places: one where a list belongs.
+        resource: glucose(5, { subject: { reference: patient }, performer: { display: 'Laboratory' } }),
+        request: { method: 'POST', url: 'Observation' },
+      },
+    ];
+    await call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
+    const url = 'http://fhir.test/fhir/Observation?patient.name=dahl&_include=Observation:patient';
+    const question = [{ request: { method: 'GET', url } }];
+    const answer = await call('POST', '', {
+      body: { resourceType: 'Bundle', type: 'batch', entry: question },
+    });
+    const [found] = resourcesOf(answer) as unknown as SeenBundle[];
+    expect(resourcesOf({ body: found! })).toMatchObject([
+      { performer: [{ display: 'Laboratory' }] },
+      { id: toHex(nina.keys.id) },
+    ]);
+  });
+
+  it('writes what is about nobody into every record, and nothing else', async () => {
+    const olga = await admit(door.network, 'olga', 'patient');
+    const { alice, administrators } = door;
+    await administrators[0]?.care.assign(olga.keys.id, alice.keys.id);
+    await olga.care.acceptAssignment(alice.keys.id);
+    const call = callerOf(routerOf(alice));
+    const { body } = await call('POST', 'Practitioner', {
+      body: { resourceType: 'Practitioner', name: [{ family: 'House' }] },
+    });
+    const performer = [{ reference: `Practitioner/${body.id}` }];
+    for (const patient of [toHex(olga.keys.id), door.patient])
+      await call('POST', 'Observation', {
+        body: glucose(2.6, { subject: { reference: `Patient/${patient}` }, performer }),
+      });
+    const found = await call(
+      'GET',
+      'Observation?performer:Practitioner.name=house&_include=Observation:performer',
+    );
+    expect([found.body.total, found.body.entry?.length]).toEqual([2, 4]);
+    expect((await call('GET', 'Practitioner?name=house')).body.total).toBe(1);
+    const nobodys = call('POST', 'Observation', { body: glucose(2.7, { subject: undefined }) });
+    expect((await refusal(nobodys)).issues[0]?.expression).toBe('Observation.subject');
+    // Nor is it about everybody whom the others of its Bundle are about.
+    const subjects = [toHex(olga.keys.id), door.patient].map((id) => ({ reference: `Patient/${id}` }));
+    const entry = [...subjects, undefined].map((subject, i) => ({
+      resource: glucose(3 + i, { subject }),
+      request: { method: 'POST', url: 'Observation' },
+    }));
+    const mixed = call('POST', '', { body: { resourceType: 'Bundle', type: 'transaction', entry } });
+    expect((await refusal(mixed)).issues[0]?.expression).toContain('.subject');
+  });
+});

@@ -1,0 +1,298 @@
+import { readFileSync } from 'node:fs';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { callerOf, entriesOf, openDoor, recordOf, refusal, resourcesOf, routerOf } from './router-fixture.ts';
+import type { Answer, Door } from './router-fixture.ts';
+
+const NUMBER = { system: 'urn:hospital', value: 'MRN-7' };
+const glucose = (value: number, more = {}) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: { coding: [{ system: 'http://loinc.org', code: '2339-0' }], text: 'Glucose' },
+  subject: { reference: 'Patient?identifier=urn:hospital|MRN-7' },
+  effectiveDateTime: '2026-11-20T08:00:00+01:00',
+  valueQuantity: { value, unit: 'mmol/L', system: 'http://unitsofmeasure.org', code: 'mmol/L' },
+  ...more,
+});
+
+let door: Door;
+beforeAll(async () => {
+  const patient = { resourceType: 'Patient', id: 'x', identifier: [NUMBER], name: [{ family: 'Berg' }] };
+  door = await openDoor([recordOf(patient)]);
+});
+
+const post = (address: string, body: unknown, headers = {}): Promise<Answer> =>
+  door.call('POST', address, { body, headers });
+const count = async (question: string): Promise<number> =>
+  (await door.call('GET', `Observation?_summary=count&${question}`)).body.total;
+
+/** What a laboratory sends: who she is, who measured, and results that refer to both by UUIDs of this Bundle. */
+function laboratoryBundle(values: readonly number[]): object {
+  const [patient, laboratory] = [`urn:uuid:${crypto.randomUUID()}`, `urn:uuid:${crypto.randomUUID()}`];
+  const entry = (resource: { resourceType: string }, fullUrl = `urn:uuid:${crypto.randomUUID()}`) => ({
+    fullUrl,
+    resource,
+    request: { method: 'POST', url: resource.resourceType },
+  });
+  return {
+    resourceType: 'Bundle',
+    type: 'transaction',
+    entry: [
+      entry({ resourceType: 'Patient', identifier: [NUMBER] } as { resourceType: string }, patient),
+      ...values.map((value) =>
+        entry(glucose(value, { subject: { reference: patient }, performer: [{ reference: laboratory }] })),
+      ),
+      entry({ resourceType: 'Organization', name: 'Laboratory' } as { resourceType: string }, laboratory),
+    ],
+  };
+}
+
+describe('writing through the FHIR door', () => {
+  it('creates a resource once, whoever sends it how often', async () => {
+    const created = await post('Observation', glucose(4.1));
+    expect(created).toMatchObject({ status: 201, headers: { etag: 'W/"1"' } });
+    expect(created.headers['location']).toBe(
+      `http://fhir.test/fhir/Observation/${created.body.id}/_history/1`,
+    );
+    expect(created.body.subject.reference).toBe(`Patient/${door.patient}`);
+    const again = await post('Observation', glucose(4.1));
+    expect([again.status, again.body.id]).toEqual([200, created.body.id]);
+    // Another process of the same account has the ledger alone to go by.
+    const other = callerOf(routerOf(door.network.client(door.network.person('alice'))));
+    const third = await other('POST', 'Observation', { body: glucose(4.1) });
+    expect([third.status, third.body.id]).toEqual([200, created.body.id]);
+    expect(await count('value-quantity=4.1')).toBe(1);
+  });
+
+  it('takes what the document posts as its example', async () => {
+    const guide = readFileSync(new URL('../../../docs/FHIR.md', import.meta.url), 'utf8');
+    const [, example = ''] = /-d '([^']+)'/.exec(guide) ?? [];
+    expect(await post('Observation', example.replace(/MRN-\d+/, NUMBER.value))).toMatchObject({
+      status: 201,
+    });
+  });
+
+  it('stores a transaction whole, with its references, and a second time not at all', async () => {
+    const first = await post('', laboratoryBundle([6.1, 6.2, 6.3]));
+    expect(first.body.type).toBe('transaction-response');
+    expect(entriesOf(first).map(({ response }) => response.status.slice(0, 3))).toEqual([
+      '200',
+      '201',
+      '201',
+      '201',
+      '201',
+    ]);
+    const [person, result] = resourcesOf(first);
+    const laboratory = resourcesOf(first).at(-1);
+    expect(person?.id).toBe(door.patient);
+    expect(result).toMatchObject({
+      subject: { reference: `Patient/${door.patient}` },
+      performer: [{ reference: `Organization/${laboratory?.id}` }],
+    });
+    const { height } = door.network;
+    const second = await post('', laboratoryBundle([6.1, 6.2, 6.3]));
+    expect(resourcesOf(second).map(({ id }) => id)).toEqual(resourcesOf(first).map(({ id }) => id));
+    expect(door.network.height).toBe(height);
+    expect(await count('value-quantity=ge6,le7&performer.name=Laboratory')).toBe(3);
+  });
+
+  it('loses and doubles nothing when it is killed in the middle of a Bundle', async () => {
+    // More than the ledger takes at once: a part of it stands when the server dies.
+    const bundle = laboratoryBundle(Array.from({ length: 70 }, (_, i) => 600 + i));
+    const { network } = door;
+    const wire = network.fetchOf();
+    let lastHeight = Number.POSITIVE_INFINITY;
+    const dying: typeof fetch = async (input, init) => {
+      if (network.height > lastHeight) throw new TypeError('the process is gone');
+      return await wire(input, init);
+    };
+    const router = routerOf(network.clientOver(network.person('alice'), dying));
+    // What it opened is reported before, so that the next block is a part of the Bundle.
+    await callerOf(router)('GET', 'Observation');
+    await router.close();
+    lastHeight = network.height;
+    await expect(callerOf(router)('POST', '', { body: bundle })).rejects.toMatchObject({
+      code: 'unreachable',
+    });
+    const written = await count('value-quantity=ge600');
+    expect([written > 0, written < 70]).toEqual([true, true]);
+    const next = callerOf(routerOf(network.client(network.person('alice'))));
+    await next('POST', '', { body: bundle });
+    expect(await count('value-quantity=ge600')).toBe(70);
+    const all = resourcesOf(await door.call('GET', 'Observation?value-quantity=ge600&_count=100'));
+    expect(new Set(all.map((one) => /"value":(\d+)/.exec(JSON.stringify(one))?.[1])).size).toBe(70);
+  });
+
+  it('joins a document to its file', async () => {
+    const file = `urn:uuid:${crypto.randomUUID()}`;
+    const attachment = { contentType: 'text/plain', url: file };
+    const document = {
+      resourceType: 'DocumentReference',
+      status: 'current',
+      subject: { reference: `Patient/${door.patient}` },
+      content: [{ attachment }],
+    };
+    const binary = { resourceType: 'Binary', contentType: 'text/plain', data: btoa('a letter') };
+    const entry = [document, binary].map((resource, i) => ({
+      ...(i === 1 ? { fullUrl: file } : {}),
+      resource,
+      request: { method: 'POST', url: resource.resourceType },
+    }));
+    const done = await post('', { resourceType: 'Bundle', type: 'transaction', entry });
+    const [letter, kept] = resourcesOf(done);
+    expect(letter).toMatchObject({ content: [{ attachment: { url: `Binary/${kept?.id}` } }] });
+  });
+
+  it('lets a system write that may not read, and tells it nothing', async () => {
+    const scopes = 'system/Observation.c system/Patient.c system/Organization.c';
+    const post = (address: string, body: unknown, headers = {}): Promise<Answer> =>
+      door.call('POST', address, { body, headers, scopes });
+    expect(await post('Observation', glucose(4.3))).toMatchObject({ status: 201, body: undefined });
+    const all = await post('', laboratoryBundle([4.4]));
+    expect(entriesOf(all).map(({ resource }) => resource)).toEqual([undefined, undefined, undefined]);
+    const asked = post('Observation', glucose(4.5), { 'if-none-exist': 'value-quantity=4.3' });
+    expect((await refusal(asked)).status).toBe(403);
+    expect(await count('value-quantity=4.3,4.4,4.5')).toBe(2);
+  });
+
+  it('writes nothing of a transaction with one fault, and names the element', async () => {
+    const bundle = laboratoryBundle([7.1]) as { entry: { resource: Record<string, unknown> }[] };
+    const [, result] = bundle.entry;
+    if (result) result.resource['status'] = 'done';
+    const error = await refusal(post('', bundle));
+    expect(error.status).toBe(422);
+    expect(error.issues[0]).toMatchObject({ code: 'value', expression: 'Bundle.entry[1].resource.status' });
+    expect(await count('value-quantity=7.1')).toBe(0);
+    const batch = await post('', { ...bundle, type: 'batch' });
+    expect(entriesOf(batch).map(({ response }) => response.status.slice(0, 3))).toEqual([
+      '200',
+      '422',
+      '200',
+    ]);
+  });
+
+  it('updates as a new version, for who knows the one before', async () => {
+    const { body } = await post('Observation', glucose(8.1));
+    const changed = { ...glucose(8.2), id: body.id, status: 'corrected' };
+    const put = (headers = {}): Promise<Answer> =>
+      door.call('PUT', `Observation/${body.id}`, { body: changed, headers });
+    expect((await refusal(put({ 'if-match': 'W/"7"' }))).status).toBe(412);
+    const updated = await put({ 'if-match': 'W/"1"' });
+    expect(updated).toMatchObject({
+      status: 200,
+      headers: { etag: 'W/"2"' },
+      body: { id: body.id, status: 'corrected' },
+    });
+    expect(await put()).toMatchObject({ status: 200, headers: { etag: 'W/"2"' } });
+    expect([await count('value-quantity=8.1'), await count('value-quantity=8.2')]).toEqual([0, 1]);
+    const old = await door.call('GET', `Observation/${body.id}/_history/1`);
+    expect(old.body).toMatchObject({ status: 'final', valueQuantity: { value: 8.1 } });
+  });
+
+  it('patches what is there, and nothing else', async () => {
+    const { body } = await post('Observation', glucose(8.4, { note: [{ text: 'a' }, { text: 'b' }] }));
+    const patch = (operations: unknown, headers = {}): Promise<Answer> =>
+      door.call('PATCH', `Observation/${body.id}`, { body: operations, headers });
+    const patched = await patch([
+      { op: 'test', path: '/valueQuantity/value', value: 8.4 },
+      { op: 'replace', path: '/status', value: 'corrected' },
+      { op: 'remove', path: '/note/0' },
+      { op: 'add', path: '/note/-', value: { text: 'c' } },
+      { op: 'move', from: '/note/0', path: '/note/1' },
+      { op: 'copy', from: '/code/text', path: '/method', value: 1 },
+      { op: 'replace', path: '/method', value: { text: 'Strip' } },
+    ]);
+    expect(patched).toMatchObject({ status: 200, headers: { etag: 'W/"2"' } });
+    expect(patched.body).toMatchObject({
+      status: 'corrected',
+      note: [{ text: 'c' }, { text: 'b' }],
+      method: { text: 'Strip' },
+      valueQuantity: { value: 8.4 },
+    });
+    const refusals = [
+      [[{ op: 'test', path: '/status', value: 'final' }], 422],
+      [[{ op: 'remove', path: '/issued' }], 422],
+      [[{ op: 'replace', path: '/status', value: 'done' }], 422],
+      [[{ op: 'replace', path: '/id', value: 'x' }], 400],
+      [{ status: 'final' }, 400],
+    ] as const;
+    for (const [operations, status] of refusals)
+      expect((await refusal(patch(operations))).status).toBe(status);
+    expect((await refusal(patch([], { 'if-match': 'W/"1"' }))).status).toBe(412);
+  });
+
+  it('creates and updates by a condition', async () => {
+    const order = { identifier: [{ system: 'urn:order', value: '1' }] };
+    const condition = { 'if-none-exist': 'identifier=urn:order|1' };
+    const created = await post('Observation', glucose(9.1, order), condition);
+    const kept = await post('Observation', glucose(9.2, order), condition);
+    expect([created.status, kept.status, kept.body.id]).toEqual([201, 200, created.body.id]);
+    const address = 'Observation?identifier=urn:order|1';
+    const changed = await door.call('PUT', address, { body: glucose(9.3, order) });
+    expect(changed).toMatchObject({ status: 200, body: { id: created.body.id, meta: { versionId: '2' } } });
+    expect((await refusal(post('Observation', glucose(9), { 'if-none-exist': 'code=2339-0' }))).status).toBe(
+      412,
+    );
+  });
+
+  it('keeps decimals as they were written', async () => {
+    const text = JSON.stringify(glucose(0)).replace('"value":0', '"value":5.10');
+    const { body } = await post('Observation', text);
+    expect(JSON.stringify(body)).toContain('"value":5.10,');
+    expect(await count('value-quantity=5.10')).toBe(1);
+  });
+
+  it.each([
+    [{ ...glucose(1), code: undefined }, 422, 'Observation.code'],
+    [{ ...glucose(1), colour: 'red' }, 422, 'Observation.colour'],
+    [{ ...glucose(1), effectiveDateTime: '20.11.2026' }, 422, 'Observation.effectiveDateTime'],
+    [{ ...glucose(1), component: [{ valueString: 'x' }] }, 422, 'Observation.component[0].code'],
+    [{ ...glucose(1), subject: { reference: 'Patient/nobody' } }, 422, 'Observation.subject'],
+    [{ ...glucose(1), subject: undefined }, 422, 'Observation.subject'],
+    [{ ...glucose(1), resourceType: 'Condition' }, 400, 'Observation.resourceType'],
+    ['{"resourceType":', 400, undefined],
+  ])('refuses %j', async (body, status, expression) => {
+    const error = await refusal(post('Observation', body));
+    expect([error.status, error.issues[0]?.expression]).toEqual([status, expression]);
+  });
+
+  it('says what is wrong with a resource without writing it', async () => {
+    const before = await count('_lastUpdated=gt1900');
+    const said = async (resource: object): Promise<unknown> =>
+      await post('Observation/$validate', {
+        resourceType: 'Parameters',
+        parameter: [{ name: 'resource', resource }],
+      });
+    expect(await said(glucose(1))).toMatchObject({ body: { issue: [{ severity: 'information' }] } });
+    const wrong = { issue: [{ severity: 'error', expression: ['Observation.status'] }] };
+    expect(await said(glucose(1, { status: 'done' }))).toMatchObject({ status: 200, body: wrong });
+    expect(await count('_lastUpdated=gt1900')).toBe(before);
+  });
+
+  it('lets the patient alone erase, and says afterwards that it is gone', async () => {
+    const { body } = await post('Observation', glucose(3.3));
+    expect((await refusal(door.call('DELETE', `Patient/${door.patient}`))).status).toBe(403);
+    const maria = callerOf(routerOf(door.maria));
+    const data = btoa(JSON.stringify([{ op: 'replace', path: '/status', value: 'amended' }]));
+    const other = (await post('Observation', glucose(3.4))).body;
+    const without = (url: string) => ({
+      resourceType: 'Bundle',
+      type: 'transaction',
+      entry: [
+        { request: { method: 'DELETE', url } },
+        {
+          resource: { resourceType: 'Binary', contentType: 'application/json-patch+json', data },
+          request: { method: 'PATCH', url: `Observation/${other.id}` },
+        },
+      ],
+    });
+    expect((await refusal(post('', without(`Patient/${door.patient}`)))).status).toBe(403);
+    expect((await door.call('GET', `Observation/${other.id}`)).body.status).toBe('final');
+    const done = entriesOf(await maria('POST', '', { body: without(`Observation/${body.id}`) }));
+    expect(done.map(({ response }) => response.status.slice(0, 3))).toEqual(['204', '200']);
+    expect(done[1]?.resource.status).toBe('amended');
+    expect(await maria('DELETE', `Observation/${body.id}`)).toMatchObject({ status: 204 });
+    expect((await refusal(maria('GET', `Observation/${body.id}`))).status).toBe(410);
+    expect((await refusal(door.call('GET', `Observation/${body.id}`))).status).toBe(410);
+    expect((await maria('GET', 'Observation?value-quantity=3.3')).body.total).toBe(0);
+  });
+});

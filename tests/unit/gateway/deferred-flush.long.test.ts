@@ -1,0 +1,110 @@
+import { join } from 'node:path';
+import { afterEach, describe, expect, it } from 'vitest';
+import { fromHex } from '#crypto';
+import { QueueFile } from '#client/gateway';
+import type { Gateway } from '#client/gateway';
+import { Looks } from '../../../node/services/viewer-presence.ts';
+import { until } from '../../until.ts';
+import { linesOfPulse, NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+let ward: Ward;
+afterEach(async () => {
+  await ward.close();
+});
+
+const sent = async (gateway: Gateway): Promise<void> =>
+  await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
+
+describe('a gateway that writes seldom', () => {
+  it('sends what waits when somebody looks, and at once what is unusual', async () => {
+    ward = await Ward.open();
+    const { network, maria } = ward;
+    const patient = maria.keys.id;
+    let asked = 0;
+    const looks = new Looks({
+      now: () => ward.time.wallMs,
+      // The first question is answered soon, the second waits for a look.
+      setTimeout: (run) => {
+        asked += 1;
+        if (asked === 1) run();
+        return () => undefined;
+      },
+    });
+    const { signal } = new AbortController();
+    await looks.isLookedAt(patient, signal);
+    ward.pass(HOUR_MS / 2);
+    ward.wire = async (path, send) => {
+      if (!path.endsWith('/watched')) return await send();
+      const watched = await looks.isLookedAt(patient, signal);
+      ward.time.monotonicMs += MINUTE_MS;
+      return Response.json({ watched });
+    };
+    const { gateway, url } = await ward.gateway({ segmentMs: 2 * MINUTE_MS, quietMs: 6 * HOUR_MS });
+    await until(() => expect(asked).toBe(2));
+    const first = pulse(50);
+    await ward.post(url, 'watch-1', first);
+    ward.pass(HOUR_MS);
+    gateway.segmentDue();
+    expect(gateway.status()).toMatchObject({ messages: 1, waiting: 0, anchored: 0 });
+    const wire = network.fetchOf();
+    const reader = network.clientOver(maria.keys, (input, init) => {
+      const { keys = [] } = JSON.parse(typeof init?.body === 'string' ? init.body : '{}') as {
+        keys?: string[];
+      };
+      looks.read(keys.map(fromHex));
+      return wire(input, init);
+    });
+    const list = { patient, categories: ['vital-signs'], keywords: '*' };
+    // A list of many patients is no look at one of them.
+    await reader.records.search(list, { reports: 'openings' });
+    gateway.segmentDue();
+    expect(gateway.status().messages).toBe(1);
+    expect((await reader.records.search(list)).hits).toEqual([]);
+    await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, anchored: 1 }));
+    expect((await readBack(reader, patient)).readings).toEqual(linesOfPulse('watch-1', first));
+    const unusual = [{ n: 51, timeMs: ward.time.wallMs, code: '85354-9', values: [180, 110] }];
+    await ward.post(url, 'watch-1', unusual);
+    await until(() => expect(gateway.status()).toMatchObject({ messages: 0, waiting: 0, anchored: 2 }));
+  });
+
+  it('makes one segment of what a stream has while the node is away', async () => {
+    ward = await Ward.open();
+    const { gateway, url } = await ward.gateway();
+    ward.wire = () => Promise.reject(new TypeError('fetch failed'));
+    const parts = [pulse(20), pulse(20, 21, NOW_MS + MINUTE_MS), pulse(20, 41, NOW_MS + 2 * MINUTE_MS)];
+    for (const part of parts) {
+      ward.pass(MINUTE_MS);
+      await ward.post(url, 'watch-1', part);
+      gateway.segment();
+      await until(() => expect(gateway.status().failure).toBe('unreachable'));
+    }
+    expect(gateway.status()).toMatchObject({ waiting: 1, messages: 0 });
+    ward.wire = (_path, send) => send();
+    await sent(gateway);
+    expect(gateway.status().anchored).toBe(1);
+    const { readings } = await readBack(ward.maria, ward.maria.keys.id);
+    expect(readings).toEqual(linesOfPulse('watch-1', parts.flat()));
+  });
+
+  it('puts what is left of a day into its object alone, and counts it as sent then', async () => {
+    ward = await Ward.open();
+    const { gateway, url } = await ward.gateway();
+    const parts = [pulse(20), pulse(20, 21, NOW_MS + MINUTE_MS)];
+    await ward.post(url, 'watch-1', parts[0]);
+    gateway.segment();
+    await sent(gateway);
+    await ward.post(url, 'watch-1', parts[1]);
+    ward.pass(24 * HOUR_MS);
+    gateway.compact();
+    await sent(gateway);
+    const { readings, objects } = await readBack(ward.maria, ward.maria.keys.id);
+    expect(readings).toEqual(linesOfPulse('watch-1', parts.flat()));
+    expect(objects.flatMap(({ tags }) => tags)).toEqual(['day']);
+    await ward.stopAll();
+    const file = new QueueFile(join(ward.directory, 'queue.sqlite'));
+    expect(file.waitingReadings).toEqual({ readings: 0, sources: 0 });
+    file.close();
+  });
+});

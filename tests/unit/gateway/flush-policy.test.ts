@@ -1,0 +1,79 @@
+import { describe, expect, it } from 'vitest';
+import { Pace } from '../../../client/gateway/upload/flush-policy.ts';
+import type { JudgedReading } from '../../../client/gateway/intake/device-reading.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const PULSE = '8867-4';
+const SECONDS = 1000;
+
+const reading = (value: number, flags: JudgedReading['flags'] = []): JudgedReading => ({
+  n: 1,
+  timeMs: 0,
+  code: PULSE,
+  values: [value],
+  claimedMs: null,
+  flags,
+});
+
+/** The minutes at which segments were made, with a reading each minute. */
+function segments(
+  hours: number,
+  valueAt: (minute: number) => number,
+  isWatched: (minute: number) => boolean = () => false,
+) {
+  const pace = new Pace({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+  pace.run(0, () => undefined);
+  const cut: number[] = [];
+  for (let minute = 1; minute <= hours * 60; minute += 1) {
+    pace.isWatched = isWatched(minute);
+    pace.take([reading(valueAt(minute))], minute * MINUTE);
+    if (!pace.isDue(minute * MINUTE)) continue;
+    pace.run(minute * MINUTE, () => cut.push(minute));
+  }
+  return cut;
+}
+
+describe('readings are sealed', () => {
+  it('every few hours while nobody looks and nothing is unusual', () => {
+    expect(segments(24, () => 70)).toEqual([361, 722, 1083]);
+  });
+
+  it('at once when somebody begins to look, then every two minutes for as long as that lasts', () => {
+    const looks = (minute: number): boolean => minute >= 100 && minute < 106;
+    expect(segments(3, () => 70, looks)).toEqual([100, 102, 104]);
+  });
+
+  it('every two minutes as long as nobody knows whether somebody looks', () => {
+    const pace = new Pace({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    pace.take([reading(70)], 0);
+    expect(pace.isDue(0)).toBe(true);
+  });
+
+  it('at once when a value is unusual, again when it gets worse, and each hour while it stays', () => {
+    const rising = (minute: number): number => (minute < 60 ? 70 : Math.min(104, minute + 41));
+    expect(segments(3, rising)).toEqual([60, 62, 64, 123]);
+    expect(segments(9, (minute) => (minute < 60 ? 70 : 46))).toEqual([
+      60, 120, 180, 240, 300, 360, 420, 480, 540,
+    ]);
+  });
+
+  it('not for a value that cannot be true', () => {
+    const pace = new Pace({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    pace.isWatched = false;
+    pace.take([reading(600, ['implausible'])], 0);
+    expect(pace.isDue(MINUTE)).toBe(false);
+    pace.take([reading(180)], MINUTE);
+    expect(pace.isDue(MINUTE)).toBe(true);
+  });
+
+  it('again soon when the disk did not take them, and not every second', () => {
+    const pace = new Pace({ segmentMs: 2 * MINUTE, quietMs: 6 * HOUR });
+    pace.take([reading(180)], 0);
+    const full = (): void => {
+      throw new Error('full');
+    };
+    expect(() => pace.run(0, full)).toThrow('full');
+    expect([pace.isDue(SECONDS), pace.isDue(15 * SECONDS)]).toEqual([false, true]);
+  });
+});

@@ -1,0 +1,201 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { decodeBlock } from '#consensus';
+import { decodeTransaction, readProvisional, readRecord, readStanding } from '#consensus/ledger';
+import type { Hit, PhrClient } from '#client/sdk';
+import type { Gateway } from '#client/gateway';
+import { RecordRegister } from '#node/replication';
+import { retentionsOf } from '../../../node/retention/retention-rules.ts';
+import { failure } from '../sdk/support/clinic.ts';
+import { MemoryRows } from '../sdk/support/fake-record-log.ts';
+import { until } from '../../until.ts';
+import { linesOfPulse, NOW_MS, pulse, readBack, Ward } from './gateway-fixture.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const SEGMENTS = 5;
+const READINGS = 6;
+
+describe('a day that somebody watched', () => {
+  let ward: Ward;
+  let gateway: Gateway;
+  let url: string;
+  let n = 1;
+  const all = { categories: ['vital-signs'], keywords: '*' };
+
+  beforeEach(async () => {
+    ward = await Ward.open();
+    ({ gateway, url } = await ward.gateway());
+    n = 1;
+  });
+  afterEach(async () => {
+    await ward.close();
+  });
+
+  const settled = async (): Promise<void> =>
+    await until(() => expect(gateway.status()).toMatchObject({ waiting: 0, messages: 0, failure: null }));
+  /** Readings of two minutes, sent at once. */
+  const segment = async (source = 'watch-1') => {
+    const readings = pulse(READINGS, n, ward.time.wallMs - 60_000);
+    n += READINGS;
+    expect((await ward.post(url, source, readings)).status).toBe(200);
+    gateway.segment();
+    await settled();
+    ward.pass(120_000);
+    return linesOfPulse(source, readings);
+  };
+  const dayIsOver = async (): Promise<void> => {
+    ward.pass(NOW_MS + DAY_MS - ward.time.wallMs);
+    gateway.compact();
+    await settled();
+  };
+  const hitsOf = async (client: PhrClient): Promise<readonly Hit[]> =>
+    (await client.records.search({ patient: ward.maria.keys.id, ...all })).hits;
+  const get = (key: Uint8Array): Uint8Array | undefined => ward.network.state.get(key);
+
+  it('leaves one object behind, for who held the segments, who comes later, and who asks a node', async () => {
+    const { maria, alice, network, home } = ward;
+    const patient = maria.keys.id;
+    await alice.care.fetchKeys(patient);
+    const lines: string[] = [];
+    for (let i = 0; i < SEGMENTS; i += 1) lines.push(...(await segment()));
+    const segments = await hitsOf(alice);
+    expect(segments).toHaveLength(SEGMENTS);
+    expect((await readBack(alice, patient)).readings).toEqual(lines.toSorted());
+    const keys = [...network.state.entries()].length;
+
+    await dayIsOver();
+    const newcomer = network.client(alice.keys);
+    await newcomer.care.fetchKeys(patient);
+    for (const reader of [alice, maria, newcomer]) {
+      const { readings, objects } = await readBack(reader, patient);
+      expect([readings, objects.map(({ tags }) => tags)]).toEqual([lines.toSorted(), [['day']]]);
+      // Words lead to it as well: the rows of tags go on where the segments began.
+      expect((await readBack(reader, patient, 'loinc:8867-4 form:day')).objects).toHaveLength(1);
+      expect((await readBack(reader, patient, 'form:segment')).objects).toEqual([]);
+    }
+    const asked = network.client(alice.keys, { matching: 'questions' });
+    await asked.care.fetchKeys(patient);
+    const { hits, matched, complete } = await asked.records.search({ patient, ...all });
+    expect([hits.map(({ recordId }) => toHex(recordId)), matched, complete]).toEqual([
+      (await hitsOf(alice)).map(({ recordId }) => toHex(recordId)),
+      'questions',
+      true,
+    ]);
+    // Two keys for each segment went, two came for the day; one line tells that the doctor has opened it.
+    expect(readStanding(get, patient, home.keys.id)).toBe(1);
+    for (const { recordId } of segments) expect(readRecord(get, recordId)).toBeUndefined();
+    expect([...network.state.entries()].length).toBeLessThan(keys);
+
+    // What somebody still has on the screen closes no list.
+    expect(await alice.records.openAll(segments)).toEqual([]);
+    expect(await failure(alice.records.open(segments[0]!))).toBe('not-found');
+  });
+
+  it('is kept by nodes as its object alone', async () => {
+    const { network, maria } = ward;
+    const register = new RecordRegister({
+      store: new MemoryRows(network.chain),
+      height: () => network.height,
+      state: () => network.state,
+      decode: decodeTransaction,
+      isErased: () => false,
+    });
+    for (let i = 0; i < SEGMENTS; i += 1) await segment();
+    const hits = (await hitsOf(maria)).toReversed();
+    const segments = hits.map(({ recordId }) => recordId);
+    // What she has amended stays in the ledger, as the version before hers.
+    const { recordId, header } = hits[1]!;
+    const amended = { resource: new TextEncoder().encode('{}'), category: 'vital-signs', month: '2026-11' };
+    const [hers] = await maria.records.upload({
+      patient: maria.keys.id,
+      records: [{ ...amended, keywords: ['struck'], amends: { recordId, header } }],
+    });
+    while (register.advance(100));
+    await dayIsOver();
+    while (register.advance(100));
+    const day = (await hitsOf(maria)).find((hit) => hit.recordId.join() !== hers!.recordId.join());
+    const kept = Array.from({ length: register.count }, (_, i) => register.record(i)?.header.toString());
+    const left = hits.map((hit, i) => (i === 1 ? hit.header.toString() : undefined));
+    expect(kept).toEqual([...left, hers!.header.toString(), day!.header.toString()]);
+    expect(register.numberOf(day!.recordId)).toBe(SEGMENTS + 1);
+    // Each is to go, and its number is asked for when it does.
+    const { transactions } = decodeBlock(network.chain.at(-1)!.block);
+    const { transaction, hash } = decodeTransaction(transactions[0]!);
+    const going = retentionsOf(transaction, hash, network.state).filter(({ kind }) => kind === 'release');
+    expect(going.map((one) => 'owner' in one && one.owner && register.numberOf(one.owner))).toEqual(
+      segments.flatMap((_, i) => (i === 1 ? [] : i)),
+    );
+  });
+
+  it('is open to a delegate: the segments while they stand, then the day', async () => {
+    const { maria, network } = ward;
+    const patient = maria.keys.id;
+    const bob = network.client(network.person('bob'), { node: 1 });
+    const lines = [...(await segment()), ...(await segment())];
+    const { grant } = await maria.sharing.grant({
+      patient,
+      delegate: bob.keys.id,
+      categories: ['vital-signs'],
+      months: ['2026-11'],
+      expiresAtMs: network.timeMs + 30 * DAY_MS,
+      purpose: 'TREAT',
+    });
+    const open = async () => {
+      const { hits } = await bob.sharing.search({ grant, keywords: '*' });
+      const { records } = await bob.sharing.openShared({ grant, hits });
+      return { hits, texts: records.map(({ resource }) => new TextDecoder().decode(resource)) };
+    };
+    const before = await open();
+    expect(before.texts).toHaveLength(2);
+    await dayIsOver();
+    const after = await open();
+    expect(after.texts).toHaveLength(1);
+    const covered = before.hits.map(({ recordId }) => toHex(recordId));
+    for (const id of covered) expect(after.texts[0]).toContain(id);
+    expect((await bob.sharing.openShared({ grant, hits: before.hits })).records).toEqual([]);
+    expect((await readBack(maria, patient)).readings).toEqual(lines.toSorted());
+  });
+
+  it('loses nothing of the next day, of other devices, or of late readings', async () => {
+    const { maria } = ward;
+    const patient = maria.keys.id;
+    const lines = [...(await segment()), ...(await segment('cuff'))];
+    ward.pass(Date.UTC(2026, 10, 23, 0, 0, 30) - ward.time.wallMs);
+    for (let i = 0; i < 2; i += 1) lines.push(...(await segment()));
+    gateway.compact();
+    await settled();
+    const { readings, objects } = await readBack(maria, patient);
+    expect(readings).toEqual(lines.toSorted());
+    const kinds = objects.map(({ tags }) => tags.join());
+    expect(kinds.filter((kind) => kind === 'segment').length).toBeLessThanOrEqual(2);
+    lines.push(...(await segment()), ...(await segment('cuff')));
+    expect((await readBack(maria, patient)).readings).toEqual(lines.toSorted());
+    await dayIsOver();
+    expect((await readBack(maria, patient)).readings).toEqual(lines.toSorted());
+  });
+
+  it('stays as it was when the keys of its month are gone', async () => {
+    const { maria, home } = ward;
+    const patient = maria.keys.id;
+    const lines = await segment();
+    await maria.care.startGeneration(patient);
+    await maria.care.giveKits(patient, {
+      device: home.keys.id,
+      categories: ['vital-signs'],
+      months: ['2026-12'],
+    });
+    ward.pass(Date.UTC(2026, 11, 1, 8) - ward.time.wallMs);
+    const later = pulse(READINGS, n, ward.time.wallMs - 60_000);
+    await ward.post(url, 'watch-1', later);
+    gateway.segment();
+    gateway.compact();
+    await until(() => expect(gateway.status()).toMatchObject({ failure: 'no-access' }));
+    ward.pass(DAY_MS);
+    gateway.compact();
+    await until(() => expect(gateway.status()).toMatchObject({ waiting: 1, failure: 'no-access' }));
+    expect((await readBack(maria, patient)).readings).toEqual(
+      [...lines, ...linesOfPulse('watch-1', later)].toSorted(),
+    );
+    expect(readProvisional(get, patient, home.keys.id)).toEqual({ from: null, replaced: 0 });
+  });
+});

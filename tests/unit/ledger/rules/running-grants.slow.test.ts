@@ -1,0 +1,208 @@
+import { describe, expect, test } from 'vitest';
+import { grantIdOf } from '#crypto';
+import {
+  GRANT_EXTENSIONS_MAX,
+  GRANT_PARTS_MAX,
+  readCount,
+  readGrant,
+  readGrantIds,
+  readKitSerial,
+  readRunningGrants,
+  RULES,
+  RUNNING_GRANTS_MAX,
+} from '#consensus/ledger';
+import type { Bodies } from '#consensus/ledger';
+import { addStandardActors, Consortium, DAY_MS, genesisOf, id32, person, recordId } from '../consortium.ts';
+
+const patient = person('maria').id;
+const NONCE = 2;
+const idOfGrant = (issuer: string, nonce = NONCE): Uint8Array =>
+  grantIdOf(person(issuer).id, patient, new Uint8Array(16).fill(nonce));
+const grant = idOfGrant('alice');
+
+/** Maria, her doctor Alice who is a reader, and her doctor Carol who is none. */
+function clinicUnder(rules: number): Consortium {
+  const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
+  chain.must('maria', 'keyring.update', chain.keyring('maria', 'maria', 'alice'));
+  chain.assign('maria', 'carol', 'north');
+  return chain;
+}
+const clinic = clinicUnder(RULES.runningGrants);
+
+function startGeneration(chain: Consortium): Consortium {
+  const kitSerial = readKitSerial(chain.get, patient) + 1;
+  chain.must('maria', 'keyring.update', { ...chain.keyring('maria', 'maria'), kitSerial });
+  return chain;
+}
+
+/** A running grant of Alice to Bob, and a generation that it does not cover yet. */
+function due(changed: Partial<Bodies['grant.create']> = {}, parts = 1): Consortium {
+  const chain = clinic.fork();
+  chain.must('alice', 'grant.create', { ...chain.runningGrant('maria', 'bob', NONCE, parts), ...changed });
+  return startGeneration(chain);
+}
+
+const extend = (chain: Consortium, changed: Partial<Bodies['grant.extend']> = {}, by = 'maria'): string =>
+  chain.send(by, 'grant.extend', { ...chain.extension('maria', 'bob', grant), ...changed });
+
+const accessUnder = (id: Uint8Array): Bodies['access.request'] => ({
+  grant: id,
+  items: [{ record: recordId('r1'), slot: 0, rekey: 0 }],
+  purpose: id32('purpose'),
+});
+
+const atThreshold = (threshold: number): Pick<Bodies['grant.extend'], 'threshold' | 'rekeys'> => ({
+  threshold,
+  rekeys: [0, 1].map((i) => ({
+    X: id32(`X ${i}`),
+    commitments: Array.from({ length: threshold }, (_, k) => id32(`C ${k}`)),
+  })),
+});
+
+describe('a running grant', () => {
+  test('is refused before version 4, and so is an extension', () => {
+    const chain = clinicUnder(RULES.runningGrants - 1);
+    const body = chain.runningGrant('maria', 'bob', NONCE);
+    expect(chain.send('alice', 'grant.create', body)).toBe('rules-not-in-force');
+    chain.must('alice', 'grant.create', chain.grant('maria', 'bob', NONCE));
+    expect(extend(startGeneration(chain))).toBe('rules-not-in-force');
+  });
+
+  test('is issued by a reader, for a generation that has begun', () => {
+    const chain = clinic.fork();
+    const body = chain.runningGrant('maria', 'bob', NONCE);
+    const ahead = { ...body, running: { ...body.running!, serial: 1 } };
+    expect(chain.send('carol', 'grant.create', body)).toBe('not-a-reader');
+    expect(chain.send('alice', 'grant.create', ahead)).toBe('kit-serial-wrong');
+    expect(chain.send('alice', 'grant.create', body)).toBe('ok');
+    expect(readRunningGrants(chain.get, patient, chain.timeMs)).toEqual([
+      { grant, expiresAtMs: body.expiresAtMs, nextSerial: 1 },
+    ]);
+  });
+
+  test('counts towards a limit until it is revoked or expires', () => {
+    const chain = clinic.fork();
+    const issue = (on: Consortium, nonce: number): string =>
+      on.send('maria', 'grant.create', on.runningGrant('maria', 'bob', nonce));
+    for (let nonce = 0; nonce < RUNNING_GRANTS_MAX; nonce++) expect(issue(chain, nonce)).toBe('ok');
+    expect(issue(chain, 200)).toBe('too-many-grants');
+    const [revoked, expired] = [chain.fork(), chain.fork()];
+    revoked.must('maria', 'grant.revoke', { grant: idOfGrant('maria') });
+    expired.timeMs += 30 * DAY_MS;
+    expect([issue(revoked, 200), issue(expired, 200)]).toEqual(['ok', 'ok']);
+  });
+
+  test('has a bounded number of parts', () => {
+    expect(() => due({}, GRANT_PARTS_MAX)).not.toThrow();
+    expect(() => due({}, GRANT_PARTS_MAX + 1)).toThrow('malformed');
+  });
+
+  test.each(['the grant', 'an extension'])(
+    'ends with all extensions in the block that revokes %s',
+    (named) => {
+      const chain = startGeneration(due());
+      expect([extend(chain), extend(chain, {}, 'alice')]).toEqual(['ok', 'ok']);
+      const ids = readGrantIds(chain.get, grant);
+      expect(ids).toHaveLength(3);
+      const revocation = chain.sign('maria', 'grant.revoke', {
+        grant: named === 'the grant' ? grant : ids[1]!,
+      });
+      for (const id of ids) {
+        const access = chain.sign('bob', 'access.request', accessUnder(id));
+        expect(chain.fork().apply(access, revocation)).toBe('ok');
+        expect(chain.fork().apply(revocation, access)).toBe('grant-revoked');
+      }
+      expect(chain.apply(revocation)).toBe('ok');
+      expect(ids.map((id) => readGrant(chain.get, id)?.revokedHeight)).toEqual(ids.map(() => chain.height));
+      expect(readRunningGrants(chain.get, patient, chain.timeMs)).toEqual([]);
+      expect(extend(startGeneration(chain))).toBe('grant-revoked');
+    },
+  );
+});
+
+describe('an extension', () => {
+  test('is sent by any reader and by nobody else', () => {
+    const senders = ['maria', 'alice', 'carol', 'bob', 'tom', 'north-admin-1'];
+    const chain = due();
+    expect(senders.map((name) => extend(chain.fork(), {}, name))).toEqual([
+      'ok',
+      'ok',
+      'not-a-reader',
+      'not-permitted',
+      'not-permitted',
+      'role-not-allowed',
+    ]);
+  });
+
+  test('needs a running grant of this patient', () => {
+    const chain = due();
+    expect(extend(chain, { grant: idOfGrant('alice', 1) })).toBe('grant-unknown');
+    expect(extend(chain, { patient: person('tom').id }, 'tom')).toBe('other-patient');
+    expect(extend(chain)).toBe('ok');
+    expect(extend(startGeneration(chain), { grant: readGrantIds(chain.get, grant)[1]! })).toBe(
+      'grant-unknown',
+    );
+  });
+
+  test('expires with its grant', () => {
+    const chain = due();
+    expect(extend(chain)).toBe('ok');
+    const access = accessUnder(readGrantIds(chain.get, grant)[1]!);
+    startGeneration(chain);
+    const attemptsAt = (timeMs: number): string[] => {
+      // The next block is a second later.
+      chain.timeMs = timeMs - 1000;
+      return [extend(chain.fork()), chain.fork().send('bob', 'access.request', access)];
+    };
+    const { expiresAtMs } = readGrant(chain.get, grant)!;
+    expect(attemptsAt(expiresAtMs - 1)).toEqual(['ok', 'ok']);
+    expect(attemptsAt(expiresAtMs)).toEqual(['grant-expired', 'grant-expired']);
+  });
+
+  test('keeps the delegate and the number of rekeys, and does not lower the threshold', () => {
+    const chain = due(atThreshold(4));
+    const same = atThreshold(4);
+    expect(extend(chain, { ...same, delegate: person('rita').id })).toBe('delegate-not-allowed');
+    expect(extend(chain, { ...same, rekeys: same.rekeys.slice(1) })).toBe('commitments-wrong');
+    expect(extend(chain, atThreshold(3))).toBe('threshold-wrong');
+    expect(extend(chain, same)).toBe('ok');
+  });
+
+  test('is refused once the issuer is no reader', () => {
+    const [dismissed, recovered] = [due(), due()];
+    dismissed.must('maria', 'assignment.end', { patient, doctor: person('alice').id });
+    recovered.recover('alice', 'new keys');
+    expect([extend(dismissed), extend(recovered)]).toEqual(['not-permitted', 'not-permitted']);
+  });
+
+  test('reaches neither a suspended delegate nor keys that administrators installed', () => {
+    const [suspended, recovered] = [due(), due()];
+    suspended.must('east-admin-1', 'person.suspend', { person: person('bob').id, reason: null });
+    recovered.recover('bob', 'new keys', 'east');
+    expect([extend(suspended), extend(recovered)]).toEqual(['person-not-active', 'delegate-not-allowed']);
+    const proof = recovered.recoveryProof('bob', 'new keys');
+    expect(recovered.apply(recovered.signWith('new keys', 'bob', 'recovery.prove', proof))).toBe('ok');
+    expect(extend(recovered)).toBe('ok');
+  });
+
+  test('takes the next position, in a generation that has begun, with one audit line for each round', () => {
+    const chain = due({}, 2);
+    const lines = (): number => readCount(chain.get, 'audit', patient);
+    const before = lines();
+    expect(extend(chain, { position: 1 })).toBe('sequence-wrong');
+    expect([extend(chain), lines()]).toEqual(['ok', before]);
+    expect(extend(chain, { position: 0 })).toBe('sequence-wrong');
+    expect([extend(chain), extend(chain), lines()]).toEqual(['ok', 'ok', before + 1]);
+    expect(extend(chain)).toBe('kit-serial-wrong');
+  });
+
+  test('is refused beyond the limit, and a full grant can still be revoked', () => {
+    const chain = due({}, GRANT_PARTS_MAX);
+    for (let round = 0; round < GRANT_EXTENSIONS_MAX / GRANT_PARTS_MAX; round++) startGeneration(chain);
+    for (let i = 0; i < GRANT_EXTENSIONS_MAX; i++) expect(extend(chain)).toBe('ok');
+    expect(extend(chain)).toBe('too-many-grants');
+    chain.must('maria', 'grant.revoke', { grant });
+    const revoked = readGrantIds(chain.get, grant).map((id) => readGrant(chain.get, id)?.revokedHeight);
+    expect(revoked).toEqual(Array.from({ length: GRANT_EXTENSIONS_MAX + 1 }, () => chain.height));
+  });
+});

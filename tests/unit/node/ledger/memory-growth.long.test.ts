@@ -1,0 +1,52 @@
+import { queryObjects } from 'node:v8';
+import { expect, test } from 'vitest';
+import { DirectoryLists, systemClock } from '#node/runtime';
+import { link, node, person } from '../../ledger/consortium.ts';
+import { Chain, silent } from '../test-chain.ts';
+
+const BLOCKS = 40;
+/** The newest decoded transactions are remembered, up to 4 MB of them. */
+const ARRAYS_OF_TRANSACTION = 15;
+
+type Constructor = abstract new (...args: never[]) => object;
+/** What is alive after a collection. */
+const alive = (kind: Constructor): number => queryObjects(kind as never, { format: 'count' });
+
+test('a node remembers the state, and neither its past nor the blocks that led to it', async () => {
+  const chain = new Chain();
+  const { application, signer, store } = chain;
+  const lists = new DirectoryLists({
+    store,
+    clock: systemClock,
+    logger: silent,
+    height: () => application.height,
+    decode: application.decode,
+  });
+  const commit = async (...wires: Uint8Array[]): Promise<void> => {
+    for (const wire of wires) expect(application.mempool.admit(wire, true).kind).toBe('new');
+    await chain.commit();
+    expect(lists.newest()?.height).toBe(application.height);
+  };
+  const { id, publicKeys } = person('maria');
+  await commit();
+  const body = { role: 'patient', home: node('north').id, keys: publicKeys, profile: null } as const;
+  await commit(signer.sign('maria', 'person.register', body));
+  await commit(signer.sign('north-admin-1', 'person.approve', { person: id, reason: null }));
+  const replace = async (): Promise<void> => {
+    const entries = [{ recipient: id, box: link(`box ${application.height}`) }];
+    await commit(signer.sign('maria', 'keyring.update', { patient: id, entries }));
+  };
+  const counts = async (step: () => Promise<void>): Promise<[states: number, arrays: number]> => {
+    for (let i = 0; i < BLOCKS; i += 1) await step();
+    return [alive(application.state.constructor as Constructor), alive(Uint8Array)];
+  };
+  const [states, arrays] = await counts(replace);
+  const [statesThen, arraysThen] = await counts(replace);
+  // What tests before this one left in the process may go meanwhile.
+  expect(statesThen).toBeLessThanOrEqual(states);
+  expect(arraysThen - arrays).toBeLessThan(BLOCKS * ARRAYS_OF_TRANSACTION);
+  const [, idle] = await counts(commit);
+  const [, idleThen] = await counts(commit);
+  expect(idleThen - idle).toBeLessThan(BLOCKS / 4);
+  store.close();
+});

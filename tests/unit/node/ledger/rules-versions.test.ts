@@ -1,0 +1,191 @@
+import { describe, expect, test } from 'vitest';
+import { encode, equalBytes, toHex } from '#crypto';
+import { decodeBlock, encodeBlock } from '#consensus';
+import { membersAt, readRuleChange } from '#consensus/ledger';
+import type { CommittedBlock } from '#node/runtime';
+import { RulesTalk } from '../../../../node/network/version-exchange.ts';
+import { statusOf } from '../../../../node/monitoring/status.ts';
+import { Consortium, INSTITUTIONS, node, person } from '../../ledger/consortium.ts';
+import { Chain } from '../test-chain.ts';
+
+describe('a proposal of newer rules', () => {
+  test('waits while version 1 is in force until every node has said that it knows them, and names who has not', async () => {
+    const chain = new Chain();
+    await chain.commit();
+    chain.say(2, 'north', 'east', 'south');
+    const facts = { version: 2, institutions: 'west' };
+    const refusal = { ok: false, code: 'rules-not-ready', facts };
+    expect(chain.application.mempool.admit(chain.propose(), true)).toEqual({ kind: 'refused', refusal });
+    chain.say(1, 'west');
+    expect(chain.application.mempool.admit(chain.propose(), true)).toEqual({ kind: 'refused', refusal });
+    chain.say(2, 'west');
+    expect(chain.application.mempool.admit(chain.propose(), true).kind).toBe('new');
+  });
+
+  test('is not prepared in a new block that comes too early, and counts in one that a quorum has committed', async () => {
+    const chain = new Chain();
+    await chain.commit();
+    chain.say(2, ...INSTITUTIONS);
+    chain.application.mempool.admit(chain.propose(), true);
+    const block = chain.build();
+    expect(block.transactions).toHaveLength(1);
+    chain.said.delete(toHex(node('west').id));
+    expect(chain.application.validate(block)).toEqual({ ok: false, code: 'rules-not-ready' });
+    expect(chain.application.validate(block, true)).toEqual({ ok: true });
+    // Its own proposer leaves it out as well, and tells the sender.
+    expect(chain.build().transactions).toHaveLength(0);
+    expect(chain.application.mempool.hasReady).toBe(false);
+  });
+
+  test('later needs a quorum alone: nobody holds up the others', async () => {
+    const chain = new Chain();
+    await chain.commit();
+    await chain.adopt();
+    while (chain.application.rules.version === 1) await chain.commit();
+    chain.restart(3);
+    chain.say(3, 'north', 'east');
+    expect(chain.application.mempool.admit(chain.propose(3), true)).toMatchObject({ kind: 'refused' });
+    chain.say(3, 'south');
+    expect(chain.application.mempool.admit(chain.propose(3), true).kind).toBe('new');
+  });
+});
+
+test('a node that does not know the rules in force keeps its store as it is, takes nothing, and goes on after its update', async () => {
+  const chain = new Chain();
+  await chain.commit();
+  await chain.adopt();
+  while (chain.application.rules.version === 1) await chain.commit();
+  const next = chain.build();
+  const { height, hash } = chain.application.head();
+
+  chain.restart(1);
+  expect(chain.application.knowsRules()).toBe(false);
+  expect(chain.application.validate(next, true)).toEqual({ ok: false, code: 'transaction-rules-unknown' });
+  await expect(chain.application.commit(next, chain.certify(next))).rejects.toThrow(
+    'certified-block-does-not-apply',
+  );
+  const vote = chain.signer.sign('west-admin-1', 'dashboard.declare', { release: new Uint8Array(32) });
+  const refused = { kind: 'refused', refusal: { code: 'rules-unknown', facts: { version: 2, known: 1 } } };
+  expect(chain.application.mempool.admit(vote, true)).toMatchObject(refused);
+  expect(chain.store.head()?.height).toBe(height);
+
+  chain.restart(2);
+  expect(chain.application.head()).toMatchObject({ height, hash });
+  await chain.commit(next);
+  expect(chain.application.height).toBe(height + 1);
+  chain.store.close();
+});
+
+test('headers say from which block on older programs would not find what is there, and all nodes make the same of the blocks', async () => {
+  const chain = new Chain();
+  chain.restart(3);
+  const { signer } = chain;
+  const blocks: CommittedBlock[] = [];
+  chain.application.onCommit((committed) => blocks.push(committed));
+  const take = async (wire: Uint8Array): Promise<void> => {
+    expect(chain.application.mempool.admit(wire, true).kind).toBe('new');
+    await chain.commit();
+  };
+  const { id, publicKeys: keys } = person('maria');
+  await chain.commit();
+  await take(
+    signer.sign('maria', 'person.register', { role: 'patient', home: node('north').id, keys, profile: null }),
+  );
+  await take(signer.sign('north-admin-1', 'person.approve', { person: id, reason: null }));
+  await take(signer.sign('maria', 'record.anchor', signer.anchor('maria', 'maria', { old: ['*', 'heart'] })));
+  await chain.adopt(3);
+  while (chain.application.rules.version < 3) await chain.commit();
+  const other = chain.build();
+  const changed = { ...other, header: { ...other.header, version: 1 as const } };
+  expect(chain.application.validate(changed)).toEqual({ ok: false, code: 'header-version' });
+  await take(
+    signer.sign('maria', 'record.anchor', signer.anchor('maria', 'maria', { new: ['* 2', '~heart'] })),
+  );
+
+  const since = readRuleChange(signer.get).fromHeight;
+  expect(blocks.map(({ block: { header } }) => header.version)).toEqual(
+    blocks.map((_, i) => (i + 1 < since ? 1 : 2)),
+  );
+  const replayed = new Chain();
+  replayed.restart(3);
+  for (const { block, certificate } of blocks)
+    await replayed.application.commit(decodeBlock(encodeBlock(block)), certificate);
+  expect(replayed.application.state.root).toEqual(chain.application.state.root);
+  for (const { store } of [chain, replayed]) store.close();
+});
+
+describe('what nodes say of their programs', () => {
+  const members = membersAt(new Consortium().get, 1);
+  const idOf = (name: string): Uint8Array => node(name).id;
+
+  /** Asks three others once; each answers as it is told. */
+  async function asked(answers: Record<string, () => Promise<Uint8Array>>): Promise<RulesTalk> {
+    const timers: (() => void)[] = [];
+    const talk = new RulesTalk({
+      self: idOf('north'),
+      own: { rules: 2, release: '0.2.0' },
+      network: {
+        connected: () => Object.keys(answers).map(idOf),
+        request: (to) => answers[INSTITUTIONS.find((name) => equalBytes(idOf(name), to))!]!(),
+      },
+      peers: () => members,
+      clock: { now: () => 0, setTimeout: (fn) => (timers.push(fn), () => undefined) },
+    });
+    talk.start();
+    timers.shift()!();
+    await new Promise((resolve) => setImmediate(resolve));
+    talk.stop();
+    return talk;
+  }
+
+  test('is remembered when it makes sense, and an older release says nothing', async () => {
+    const refused = Object.assign(new Error('refused'), { code: 'refused' });
+    const talk = await asked({
+      east: () => Promise.resolve(encode([3, '0.3.0'])),
+      south: () => Promise.resolve(encode([2, '<b>evil</b>'])),
+      west: () => Promise.reject(refused),
+    });
+    expect(INSTITUTIONS.map((name) => talk.heard(idOf(name))?.rules)).toEqual([2, 3, undefined, undefined]);
+    for (const bytes of [encode([0, 'x']), encode([1.5, 'x']), encode({}), new Uint8Array(4)])
+      expect((await asked({ east: () => Promise.resolve(bytes) })).heard(idOf('east'))).toBeUndefined();
+  });
+
+  test('tells people who is not ready, and that this node itself has to be updated', async () => {
+    const talk = await asked({ east: () => Promise.resolve(encode([3, '0.3.0'])) });
+    const status = (inForce: number) =>
+      statusOf({
+        name: 'north',
+        network: 'test',
+        devnet: false,
+        self: idOf('north'),
+        nodes: members,
+        chainId: new Uint8Array(32),
+        startedAtMs: 0,
+        head: { height: 7, hash: new Uint8Array(32), time: 0 },
+        stateRoot: new Uint8Array(32),
+        consensus: {
+          round: 0,
+          phase: 'idle',
+          syncing: true,
+          abstains: true,
+          recalls: false,
+          othersAheadMs: 0,
+        },
+        connected: members.map(({ id }) => id),
+        heightOf: () => 9,
+        copies: undefined,
+        lost: [],
+        hasAccounts: false,
+        mempool: 0,
+        fork: undefined,
+        rules: { inForce, known: 2, next: null, heard: (id) => talk.heard(id) },
+      });
+    const { rules, validators } = status(1);
+    expect(rules?.coming).toBe(3);
+    const unready = validators.filter((one) => (one.rules ?? 0) < 3).map(({ name }) => name);
+    expect(unready.toSorted()).toEqual(['north', 'south', 'west']);
+    expect(status(1)).toMatchObject({ condition: 'syncing' });
+    expect(status(3)).toMatchObject({ condition: 'stopped', phase: 'not-voting' });
+    expect(status(3).rules?.coming).toBeNull();
+  });
+});

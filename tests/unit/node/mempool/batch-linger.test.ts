@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest';
+import { toHex } from '#crypto';
+import {
+  BLOCKS_AT_REST,
+  Gathering,
+  GATHERING_MS_MAX,
+  REGULARS_MIN,
+  WAITS_IN_VAIN_MAX,
+} from '../../../../node/mempool/batch-linger.ts';
+
+const senders = (count: number, from = 0) =>
+  Array.from({ length: count }, (_, i) => ({ sender: Uint8Array.of((from + i) >> 8, from + i) }));
+
+function proposer() {
+  const node = { waiting: senders(0), works: 0, timers: new Set<{ run: () => void; ms: number }>() };
+  const gathering = new Gathering({
+    clock: {
+      now: () => 0,
+      setTimeout: (run, ms) => {
+        const timer = { run, ms };
+        node.timers.add(timer);
+        return () => void node.timers.delete(timer);
+      },
+    },
+    hasSender: (name) => node.waiting.some(({ sender }) => toHex(sender) === name),
+    notifyWork: () => void (node.works += 1),
+  });
+  /** Whether the block after each of these waits. */
+  const waitsAfter = (...blocks: ReturnType<typeof senders>[]): boolean[] =>
+    blocks.map((block) => {
+      gathering.committed(block);
+      return gathering.isOn();
+    });
+  return { node, gathering, waitsAfter };
+}
+
+test('a block waits for senders who fill every second one, until nine in ten are back', () => {
+  const { node, gathering, waitsAfter } = proposer();
+  expect(waitsAfter(senders(20), senders(20, 20), senders(20))).toEqual([false, false, true]);
+  node.waiting = [...senders(17), ...senders(20, 20)];
+  expect(gathering.isOn()).toBe(true);
+  node.waiting = senders(18);
+  expect(gathering.isOn()).toBe(false);
+});
+
+test('it is made without them when its time is over, and no timer outlives a block or a stop', () => {
+  const { node, gathering, waitsAfter } = proposer();
+  waitsAfter(senders(20), senders(20), senders(20));
+  expect([...node.timers].map(({ ms }) => ms)).toEqual([GATHERING_MS_MAX]);
+  for (const timer of node.timers) if (node.timers.delete(timer)) timer.run();
+  expect([gathering.isOn(), node.works]).toEqual([false, 1]);
+  expect(waitsAfter(senders(20))).toEqual([true]);
+  gathering.stop();
+  expect([gathering.isOn(), node.timers.size]).toEqual([false, 0]);
+});
+
+test('nobody waits for many who each send once, nor for a few, however much they send', () => {
+  const crowds = Array.from({ length: 6 }, (_, i) => senders(100, 100 * i));
+  expect(proposer().waitsAfter(...crowds)).not.toContain(true);
+  const few = [...senders(REGULARS_MIN - 1), ...senders(REGULARS_MIN - 1)];
+  expect(proposer().waitsAfter(few, few, few)).not.toContain(true);
+});
+
+test('senders who never come in time are waited for seldom, and again once they do', () => {
+  const { waitsAfter } = proposer();
+  const turns = Array.from({ length: 2 + WAITS_IN_VAIN_MAX + 3 * (BLOCKS_AT_REST + 1) }, (_, i) =>
+    senders(20, 20 * (i % 2)),
+  );
+  expect(waitsAfter(...turns).filter(Boolean)).toHaveLength(WAITS_IN_VAIN_MAX + 3);
+  const last = turns.at(-1)!;
+  expect(waitsAfter(last, last, last)).toEqual([true, true, true]);
+});

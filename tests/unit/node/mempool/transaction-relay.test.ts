@@ -1,0 +1,268 @@
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { decode, encode, toHex } from '#crypto';
+import { checkTransaction, hashTransaction, readPerson, TransactionDecoder } from '#consensus/ledger';
+import { Mempool, TransactionRelay } from '#node/runtime';
+import { SubmissionLog } from '#storage';
+import type { OpenBlock } from '../../../../node/consensus/ports.ts';
+import { HANDOVER_PATIENCE_MS, HANDOVERS_MAX } from '../../../../node/mempool/transaction-forwarder.ts';
+import { decodeBatch } from '../../../../node/mempool/transaction-batch.ts';
+import { backend, id32, person, standardConsortium } from '../../ledger/consortium.ts';
+import type { Consortium } from '../../ledger/consortium.ts';
+import { scratchDirectory } from '../../storage/scratch-directory.ts';
+
+const [SELF, SECOND, THIRD] = [id32('self'), id32('second'), id32('third')];
+const NEVER = new AbortController().signal;
+
+/** A node whose time passes when it is told to. Without an open block it knows no proposer, and tells everybody. */
+class Node {
+  readonly relay: TransactionRelay;
+  readonly mempool: Mempool;
+  readonly gossiped: Uint8Array[] = [];
+  readonly handed: { to: Uint8Array; bytes: Uint8Array }[] = [];
+  readonly rows: [Uint8Array, Uint8Array][] = [];
+  open: OpenBlock | undefined;
+  reachesAll = true;
+  reachesProposer = true;
+  isGathering = false;
+  works = 0;
+  #nowMs = 0;
+  readonly #timers = new Set<{ atMs: number; run: () => void }>();
+
+  constructor(chain: Consortium, file = join(scratchDirectory(), 'submissions.log')) {
+    const decoder = new TransactionDecoder();
+    this.mempool = new Mempool({
+      check: (decoded) => checkTransaction(backend, chain.state, chain.context(), decoded),
+      decode: (wire) => decoder.decode(wire),
+      homeOf: (sender) => toHex(readPerson(chain.get, sender)?.home ?? new Uint8Array(0)),
+    });
+    this.relay = new TransactionRelay({
+      self: SELF,
+      mempool: this.mempool,
+      log: new SubmissionLog(file),
+      store: { writeSoon: (rows) => void this.rows.splice(0, [...rows].length), list: () => this.rows },
+      clock: {
+        now: () => this.#nowMs,
+        setTimeout: (run, ms) => {
+          const timer = { atMs: this.#nowMs + ms, run };
+          this.#timers.add(timer);
+          return () => void this.#timers.delete(timer);
+        },
+      },
+      link: {
+        reaches: () => this.reachesProposer,
+        send: (to, bytes) => void this.handed.push({ to, bytes }),
+      },
+      openBlock: () => this.open,
+      isGathering: () => this.isGathering,
+      hashOf: (wire) => decoder.decode(wire).hash,
+      publish: (bytes) => Promise.resolve(void this.gossiped.push(bytes)),
+      reachesAll: () => this.reachesAll,
+      notifyWork: () => void (this.works += 1),
+    });
+  }
+
+  async pass(ms: number): Promise<void> {
+    for (const end = this.#nowMs + ms; this.#nowMs < end;) {
+      this.#nowMs += 10;
+      for (const timer of this.#timers)
+        if (timer.atMs <= this.#nowMs && this.#timers.delete(timer)) timer.run();
+      await Promise.resolve();
+    }
+  }
+
+  /** The block that had these is durable here, and the next is open. */
+  commit(chain: Consortium, wires: Uint8Array[], open: OpenBlock): void {
+    for (const wire of wires) expect(chain.apply(wire)).toBe('ok');
+    const included = wires.map((wire) => ({ hash: hashTransaction(wire), sender: id32('anybody') }));
+    this.mempool.committed(chain.height, included);
+    this.open = open;
+    this.relay.handover.committed();
+  }
+}
+
+const report = (chain: Consortium, sender = 'alice', changed = {}): Uint8Array =>
+  chain.sign(
+    sender,
+    'access.report',
+    { patient: person('maria').id, records: [], action: 'search' },
+    changed,
+  );
+const wiresIn = (bytes: Uint8Array): Uint8Array[] | undefined => decodeBatch(bytes)?.transactions;
+const near = (height: number, proposer: Uint8Array): OpenBlock => ({ height, proposer, isNear: true });
+
+describe('the way to the next proposer', () => {
+  test('a lone transaction goes to it at once, and to nobody else when its block comes', async () => {
+    const chain = standardConsortium();
+    const [from, to] = [new Node(chain), new Node(chain)];
+    from.relay.start();
+    from.open = near(1, SECOND);
+    const wire = report(chain);
+    from.relay.submit(wire);
+    expect(from.handed.map((one) => [one.to, wiresIn(one.bytes)])).toEqual([[SECOND, [wire]]]);
+    to.relay.handover.receive(from.handed[0]!.bytes);
+    expect([to.mempool.hasReady, to.works]).toEqual([true, 1]);
+    from.commit(chain, [wire], near(2, THIRD));
+    await from.pass(3_000);
+    expect([from.handed.length, from.gossiped.length]).toEqual([1, 0]);
+  });
+
+  test('what comes while a block is prepared goes in one message, with what that block left out and without what it has', () => {
+    const chain = standardConsortium();
+    const node = new Node(chain);
+    const first = chain.nonce('alice');
+    const [a, b, c, d] = [0, 1, 2, 3].map((i) => report(chain, 'alice', { nonce: first + i }));
+    node.open = near(1, SECOND);
+    for (const wire of [a!, b!]) node.relay.submit(wire);
+    node.open = { height: 2, proposer: THIRD, isNear: false };
+    for (const wire of [c!, d!]) node.relay.submit(wire);
+    expect(node.handed).toHaveLength(1);
+    node.open = near(2, THIRD);
+    node.relay.handover.locked([a!.slice()]);
+    node.commit(chain, [a!], near(2, THIRD));
+    expect(node.handed.slice(1).map((one) => [one.to, wiresIn(one.bytes)])).toEqual([[THIRD, [b, c, d]]]);
+  });
+
+  test('what comes later follows only while the block waits for more: in one message, and each once', async () => {
+    const chain = standardConsortium();
+    const node = new Node(chain);
+    node.open = near(1, SECOND);
+    const [a, b, c] = [0, 1, 2].map((i) => report(chain, 'alice', { nonce: chain.nonce('alice') + i }));
+    for (const wire of [a!, b!]) node.relay.submit(wire);
+    await node.pass(20);
+    expect(node.handed).toHaveLength(1);
+    node.isGathering = true;
+    node.relay.submit(c!);
+    await node.pass(20);
+    expect(node.handed.map(({ bytes }) => wiresIn(bytes))).toEqual([[a], [b, c]]);
+  });
+
+  test('a node that is next itself sends nothing, and hands on what its block left out', () => {
+    const chain = standardConsortium();
+    const node = new Node(chain);
+    node.open = near(1, SELF);
+    node.relay.submit(report(chain));
+    expect([node.handed.length, node.gossiped.length]).toEqual([0, 0]);
+    node.commit(chain, [], near(2, SECOND));
+    expect(node.handed.map(({ to }) => to)).toEqual([SECOND]);
+  });
+
+  test('a proposer that keeps it out, or is down unnoticed, holds it up for less than a round: then all hear of it', async () => {
+    const chain = standardConsortium();
+    const [from, other] = [new Node(chain), new Node(chain)];
+    from.open = near(1, SECOND);
+    const wires = [report(chain), report(chain, 'maria')];
+    from.relay.submit(wires[0]!);
+    await from.pass(10);
+    from.relay.submit(wires[1]!);
+    await from.pass(HANDOVER_PATIENCE_MS - 20);
+    expect(from.gossiped).toEqual([]);
+    await from.pass(HANDOVER_PATIENCE_MS + 20);
+    expect(from.gossiped.flatMap(wiresIn)).toEqual(wires);
+    for (const bytes of from.gossiped) other.relay.receive(bytes);
+    expect(other.mempool.size).toBe(2);
+  });
+
+  test('while blocks are made, however slowly, each proposer gets it in turn; when several left it out, all do', async () => {
+    const chain = standardConsortium();
+    const node = new Node(chain);
+    node.open = near(1, SECOND);
+    node.relay.submit(report(chain));
+    for (let height = 2; height <= HANDOVERS_MAX + 2; height++) {
+      expect([node.handed.length, node.gossiped.length]).toEqual([height - 1, 0]);
+      node.open = { height, proposer: THIRD, isNear: false };
+      await node.pass(3 * HANDOVER_PATIENCE_MS);
+      node.commit(chain, [], near(height, THIRD));
+    }
+    expect([node.handed.length, node.gossiped.length]).toEqual([HANDOVERS_MAX + 1, 1]);
+  });
+
+  test('all hear of it at once when the proposer is away or of an earlier release', () => {
+    const chain = standardConsortium();
+    const node = new Node(chain);
+    node.open = near(1, SECOND);
+    node.reachesProposer = false;
+    node.relay.submit(report(chain));
+    expect([node.handed.length, node.gossiped.length]).toEqual([0, 1]);
+  });
+
+  test('what a block of others has outdated is refused to its sender, and keeps nobody ending rounds', async () => {
+    const chain = standardConsortium();
+    const [from, to] = [new Node(chain), new Node(chain)];
+    from.open = near(1, SECOND);
+    const wire = report(chain);
+    const settled = from.mempool.wait(hashTransaction(wire), NEVER);
+    from.relay.submit(wire);
+    to.relay.handover.receive(from.handed[0]!.bytes);
+    chain.must('north-admin-1', 'person.suspend', { person: person('alice').id, reason: null });
+    await Promise.all([from.pass(HANDOVER_PATIENCE_MS), to.pass(HANDOVER_PATIENCE_MS)]);
+    expect(await settled).toMatchObject({ kind: 'refused', refusal: { code: 'sender-not-active' } });
+    expect([from.mempool.hasReady, to.mempool.hasReady, from.gossiped.length]).toEqual([false, false, 0]);
+  });
+
+  test('nothing is taken of junk, nor of a message from its first forged transaction on', () => {
+    const chain = standardConsortium();
+    const node = new Node(chain);
+    const forged = report(chain, 'tom', { sender: person('maria').id, nonce: chain.nonce('maria') });
+    for (const bytes of [new Uint8Array(9), encode({ transactions: [forged, report(chain)] })])
+      node.relay.handover.receive(bytes);
+    expect([node.mempool.size, node.works]).toEqual([0, 0]);
+  });
+});
+
+describe('gossip', () => {
+  test('what reached every member goes no further; when it comes again, somebody missed it, and it is passed on once', async () => {
+    const chain = standardConsortium();
+    const [from, to] = [new Node(chain), new Node(chain)];
+    from.relay.start();
+    from.relay.submit(report(chain));
+    expect(to.relay.receive(from.gossiped[0]!)).toBe('ignore');
+    await from.pass(2_000);
+    expect(to.relay.receive(from.gossiped[1]!)).toBe('accept');
+    expect(to.relay.receive(from.gossiped[1]!)).toBe('ignore');
+  });
+
+  test('whoever does not reach all has it passed on at once, as release 0.1.0 does, which says nothing of it', () => {
+    const chain = standardConsortium();
+    const from = new Node(chain);
+    from.reachesAll = false;
+    from.relay.submit(report(chain));
+    expect(new Node(chain).relay.receive(from.gossiped[0]!)).toBe('accept');
+    const { transactions } = decode(from.gossiped[0]!, 10_000) as { transactions: Uint8Array[] };
+    expect(new Node(chain).relay.receive(encode({ attempt: 0, transactions }))).toBe('accept');
+  });
+});
+
+describe('after the death of the process', () => {
+  test('what was taken waits again; not what is in a block, nor what its sender was told is refused', () => {
+    const chain = standardConsortium();
+    const file = join(scratchDirectory(), 'submissions.log');
+    const before = new Node(chain, file);
+    before.open = near(1, SELF);
+    const wires = [
+      report(chain),
+      report(chain, 'maria'),
+      report(chain, 'alice', { nonce: chain.nonce('alice') + 1 }),
+    ];
+    for (const wire of wires) expect(before.relay.submit(wire).kind).toBe('new');
+    before.commit(chain, [wires[0]!], near(2, SELF));
+    before.mempool.refuse(hashTransaction(wires[1]!), { ok: false, code: 'not-permitted', facts: {} });
+    for (let starts = 0; starts < 2; starts++) {
+      const after = new Node(chain, file);
+      after.relay.start();
+      expect(after.mempool.ownPending()).toEqual([wires[2]]);
+    }
+  });
+
+  test('what an earlier release kept in its rows is taken over', () => {
+    const chain = standardConsortium();
+    const file = join(scratchDirectory(), 'submissions.log');
+    const [first, wire] = [new Node(chain, file), report(chain)];
+    first.rows.push([hashTransaction(wire), wire]);
+    first.relay.start();
+    expect(first.rows).toEqual([]);
+    const second = new Node(chain, file);
+    second.relay.start();
+    expect(second.mempool.ownPending()).toEqual([wire]);
+  });
+});

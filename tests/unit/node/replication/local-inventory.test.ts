@@ -1,0 +1,77 @@
+import { expect, test } from 'vitest';
+import { linkOf, toHex, uint32 } from '#crypto';
+import type { PrivateRow } from '#storage';
+import { OwnCopies } from '../../../../node/replication/local-inventory.ts';
+
+/** A disk with so many records, and the rows that outlive a process. */
+function diskOf(count: number) {
+  const headers = Array.from({ length: count + 10 }, (_, i) => linkOf('raw', uint32(i)));
+  const rows = new Map<string, Uint8Array | null>();
+  const disk = { count, lost: new Set<number>(), looks: 0, writes: 0 };
+  const start = async (): Promise<OwnCopies> => {
+    const own = new OwnCopies({
+      rows: {
+        get: (room, key) => rows.get(room + toHex(key)) ?? undefined,
+        write: (written: Iterable<PrivateRow>) => {
+          disk.writes += 1;
+          for (const [room, key, value] of written) rows.set(room + toHex(key), value);
+        },
+      },
+      register: {
+        get count() {
+          return disk.count;
+        },
+        advance: () => false,
+        record: (number) => ({ patient: new Uint8Array(32), header: headers[number]! }),
+        numberOf: () => undefined,
+      },
+      has: () => Promise.resolve(true),
+      blocksOf: (header) => {
+        disk.looks += 1;
+        return Promise.resolve(disk.lost.has(headers.indexOf(header)) ? undefined : [header]);
+      },
+    });
+    await own.recall();
+    return own;
+  };
+  return Object.assign(disk, { start });
+}
+
+const never = (): boolean => false;
+
+test('after a crash a node says at once what it knew and what is new, and then looks at all of it again', async () => {
+  const disk = diskOf(1_000);
+  const first = await disk.start();
+  await first.examine(never);
+  first.keep(false);
+  disk.count += 10;
+  const own = await disk.start();
+  disk.lost.add(500);
+  disk.looks = 0;
+  expect(await own.examine(() => disk.looks >= 20)).toBe(true);
+  expect([own.through, own.held.has(500), own.held.has(1_009)]).toEqual([1_010, true, true]);
+  expect(await own.examine(never)).toBe(false);
+  expect([disk.looks, own.held.has(500)]).toEqual([1_010, false]);
+});
+
+test('who is stopped before it has looked again goes on doubting', async () => {
+  const disk = diskOf(100);
+  const first = await disk.start();
+  await first.examine(never);
+  first.keep(true);
+  const second = await disk.start();
+  expect(await second.examine(() => true)).toBe(false);
+  second.doubt();
+  second.keep(true);
+  expect(await (await disk.start()).examine(() => true)).toBe(true);
+});
+
+test('a disk that was emptied meanwhile is not spoken of as it was, and one at rest is not written to', async () => {
+  const disk = diskOf(100);
+  const first = await disk.start();
+  await first.examine(never);
+  for (let i = 0; i < 3; i += 1) first.keep(false);
+  expect(disk.writes).toBe(1);
+  disk.lost = new Set(Array(100).keys());
+  expect((await disk.start()).through).toBe(0);
+});

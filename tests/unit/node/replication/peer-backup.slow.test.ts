@@ -1,0 +1,170 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, it } from 'vitest';
+import { deriveNodeKeys, nobleBackend, sha256, toHex, utf8 } from '#crypto';
+import type { NodeKeys } from '#crypto';
+import { encodeSafekeeping, Safekeeping } from '#node/replication';
+import { NetworkError } from '#node/network';
+import { WrapStore } from '../../../../dashboard/accounts/wrap-store.ts';
+import { logger, TestClock } from './replication-fixture.ts';
+
+const SECOND_MS = 1_000;
+const MINUTE_MS = 60_000;
+const scratch = mkdtempSync(join(tmpdir(), 'phr-safekeeping-'));
+afterEach(() => rmSync(scratch, { recursive: true, force: true }));
+
+interface House {
+  readonly keys: NodeKeys;
+  readonly rows: Map<string, Uint8Array>;
+  safekeeping: Safekeeping;
+  isUp: boolean;
+  isOld: boolean;
+}
+
+/** Four institutions that can reach each other; the accounts of the first are what is looked at. */
+class Houses {
+  readonly clock = new TestClock();
+  readonly houses: House[] = [];
+  wraps: WrapStore;
+  #file = 0;
+
+  constructor() {
+    for (let i = 0; i < 4; i += 1) {
+      const keys = deriveNodeKeys(nobleBackend, sha256(utf8(`house ${i}`)));
+      const house = { keys, rows: new Map(), isUp: true, isOld: false };
+      this.houses.push(Object.assign(house, { safekeeping: this.#open(house) }));
+    }
+    this.wraps = this.#begin();
+  }
+
+  /** A file of accounts, new or the one of before, and the machinery that looks after it. */
+  #begin(isNew = true): WrapStore {
+    if (isNew) this.#file += 1;
+    const wraps = new WrapStore(join(scratch, `${this.#file}.sqlite`), new Uint8Array(32), () =>
+      this.clock.now(),
+    );
+    const [own] = this.houses as [House];
+    own.safekeeping = this.#open(own);
+    const kept = own.safekeeping.keep(wraps.pages);
+    wraps.pages.onChange(kept.changed);
+    return wraps;
+  }
+
+  async restart(isLost: boolean): Promise<void> {
+    await this.houses[0]!.safekeeping.stop();
+    this.wraps.close();
+    this.wraps = this.#begin(isLost);
+  }
+
+  async close(): Promise<void> {
+    await this.houses[0]!.safekeeping.stop();
+    this.wraps.close();
+  }
+
+  #open(own: Omit<House, 'safekeeping'>): Safekeeping {
+    const others = (): House[] => this.houses.filter(({ isUp, keys }) => isUp && keys !== own.keys);
+    return new Safekeeping({
+      backend: nobleBackend,
+      keys: own.keys,
+      rows: {
+        get: (_room, key) => own.rows.get(toHex(key)),
+        write: (rows) => {
+          for (const [, key, value] of rows) own.rows.set(toHex(key), value ?? new Uint8Array(0));
+        },
+      },
+      clock: this.clock,
+      logger,
+      connected: () => others().map(({ keys }) => keys.id),
+      othersNeeded: () => 2,
+      require: async () => undefined,
+      ask: async (node, request) => {
+        const house = others().find(({ keys }) => keys.id === node);
+        if (house === undefined) throw new NetworkError('not-connected');
+        if (house.isOld) throw new NetworkError('refused');
+        return await house.safekeeping.answer(own.keys.id, encodeSafekeeping(request));
+      },
+    });
+  }
+}
+
+const wrapOf = (name: string) => ({
+  lookup: sha256(utf8(name)),
+  kind: 'passphrase' as const,
+  box: utf8(`box ${name}`),
+  label: utf8('label'),
+});
+const maria = sha256(utf8('maria'));
+const doors = [{ lookup: sha256(utf8('door')), box: utf8('behind the door') }];
+const labels = (wraps: WrapStore): string[] =>
+  wraps.list(maria).map(({ box }) => new TextDecoder().decode(box));
+
+it('ways into accounts are there again after the disk was lost, those that were removed are not', async () => {
+  const world = new Houses();
+  await world.clock.pass(5 * SECOND_MS);
+  world.wraps.put(maria, wrapOf('one'), world.clock.now(), doors);
+  for (const name of ['two', 'three']) world.wraps.put(maria, wrapOf(name), world.clock.now());
+  await world.clock.pass(5 * SECOND_MS);
+  world.wraps.remove(maria, wrapOf('two').lookup);
+  await world.clock.pass(5 * SECOND_MS);
+  const before = labels(world.wraps);
+  expect(before).toHaveLength(2);
+  await world.restart(true);
+  expect(labels(world.wraps)).toEqual([]);
+  await world.clock.pass(5 * SECOND_MS);
+  expect(labels(world.wraps)).toEqual(before);
+  expect(world.wraps.find(doors[0]!.lookup)).toEqual({ box: doors[0]!.box, isKnown: true });
+  await world.close();
+});
+
+it('what is written before the others have answered is added to what they kept, and never in its place', async () => {
+  const world = new Houses();
+  await world.clock.pass(5 * SECOND_MS);
+  const [old, fresh] = [wrapOf('old'), wrapOf('fresh')];
+  // On one page.
+  fresh.lookup[0] = old.lookup[0]!;
+  world.wraps.put(maria, old, world.clock.now());
+  await world.clock.pass(5 * SECOND_MS);
+  for (const house of world.houses) house.isUp = false;
+  await world.restart(true);
+  await world.clock.pass(MINUTE_MS);
+  world.wraps.put(maria, fresh, world.clock.now());
+  await world.restart(false);
+  for (const house of world.houses) house.isUp = true;
+  await world.clock.pass(MINUTE_MS);
+  expect(labels(world.wraps).toSorted()).toEqual(['box fresh', 'box old']);
+  await world.restart(true);
+  await world.clock.pass(MINUTE_MS);
+  expect(labels(world.wraps).toSorted()).toEqual(['box fresh', 'box old']);
+  await world.close();
+});
+
+it('other institutions see neither lookup nor box, and can not make a page up', async () => {
+  const world = new Houses();
+  await world.clock.pass(5 * SECOND_MS);
+  world.wraps.put(maria, wrapOf('one'), world.clock.now());
+  await world.clock.pass(5 * SECOND_MS);
+  const kept = world.houses.slice(1).flatMap(({ rows }) => [...rows.values()]);
+  expect(kept.length).toBeGreaterThanOrEqual(3);
+  for (const bytes of kept) {
+    expect(Buffer.from(bytes).includes('box one')).toBe(false);
+    expect(Buffer.from(bytes).includes(Buffer.from(wrapOf('one').lookup))).toBe(false);
+  }
+  for (const { rows } of world.houses.slice(1))
+    for (const bytes of rows.values()) bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1;
+  await world.restart(true);
+  await world.clock.pass(MINUTE_MS);
+  expect(labels(world.wraps)).toEqual([]);
+  await world.close();
+});
+
+it('accounts of an earlier release are kept by others too, also beside institutions that run one', async () => {
+  const world = new Houses();
+  world.houses[1]!.isOld = true;
+  world.wraps.put(maria, wrapOf('one'), world.clock.now());
+  await world.clock.pass(MINUTE_MS);
+  await world.restart(true);
+  await world.clock.pass(MINUTE_MS);
+  expect(labels(world.wraps)).toEqual(['box one']);
+  await world.close();
+});

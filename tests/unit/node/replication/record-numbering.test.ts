@@ -1,0 +1,97 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { decodeTransaction } from '#consensus/ledger';
+import { RecordRegister } from '#node/replication';
+import { openLedgerStore } from '#storage';
+import type { LedgerStore } from '#storage';
+import { admit, openClinic, readings } from '../../sdk/support/clinic.ts';
+import type { Clinic } from '../../sdk/support/clinic.ts';
+import { scratchDirectory } from '../../storage/scratch-directory.ts';
+
+describe('the numbers of records', () => {
+  let clinic: Clinic;
+  let uploaded: { recordId: Uint8Array; header: { toString(): string } }[];
+  const stores: LedgerStore[] = [];
+
+  /** A node's register over the chain so far. */
+  const open = (directory = scratchDirectory()) => {
+    const store = openLedgerStore(directory);
+    stores.push(store);
+    const { network } = clinic;
+    const follow = (): void => {
+      const from = store.head()?.height ?? 0;
+      for (const [i, { block, certificate }] of network.chain.slice(from).entries())
+        store.commit({ height: from + i + 1, block, certificate, changes: [] });
+    };
+    const register = new RecordRegister({
+      store,
+      height: () => store.head()?.height ?? 0,
+      state: () => network.state,
+      decode: decodeTransaction,
+      isErased: () => false,
+    });
+    return { directory, register, follow, store };
+  };
+  const all = ({ register }: { register: RecordRegister }): void => {
+    while (register.advance(2));
+  };
+
+  beforeAll(async () => {
+    clinic = await openClinic();
+    const tom = await admit(clinic.network, 'tom', 'patient');
+    uploaded = [];
+    for (const [client, count] of [
+      [clinic.maria, 3],
+      [tom, 1],
+      [clinic.maria, 2],
+    ] as const) {
+      const records = readings(count, undefined, uploaded.length + 7);
+      uploaded.push(...(await client.records.upload({ patient: client.keys.id, records })));
+    }
+  });
+  afterAll(() => {
+    for (const store of stores) store.close();
+  });
+
+  it('are the same at every node, however it goes through the chain, and found again by the record', () => {
+    const [first, second] = [open(), open()];
+    first.follow();
+    all(first);
+    second.follow();
+    expect(second.register.advance(10_000)).toBe(false);
+    for (const { register } of [first, second]) {
+      expect(register.count).toBe(uploaded.length);
+      const headers = uploaded.map((_, number) => register.record(number)?.header.toString());
+      expect(headers).toEqual(uploaded.map(({ header }) => header.toString()));
+      expect(uploaded.map(({ recordId }) => register.numberOf(recordId))).toEqual([0, 1, 2, 3, 4, 5]);
+    }
+    expect(first.register.numberOf(new Uint8Array(32))).toBeUndefined();
+  });
+
+  it('go on after a restart where they were', () => {
+    const { directory, register, follow, store } = open();
+    follow();
+    register.advance(clinic.network.height - 1);
+    const before = register.count;
+    store.close();
+    const again = open(directory);
+    expect(again.register.count).toBe(before);
+    all(again);
+    expect(again.register.count).toBe(uploaded.length);
+  });
+
+  it('stay when a record is erased, which then is nobody’s to keep', async () => {
+    const node = open();
+    const { recordId } = uploaded[1]!;
+    await clinic.maria.erasure.erase(clinic.maria.keys.id, [recordId]);
+    node.follow();
+    all(node);
+    expect(node.register.numberOf(recordId)).toBe(1);
+    expect([0, 1, 2].map((number) => node.register.record(number) !== undefined)).toEqual([
+      true,
+      false,
+      true,
+    ]);
+    expect(toHex(node.register.record(2)!.patient)).toBe(toHex(clinic.maria.keys.id));
+  });
+});

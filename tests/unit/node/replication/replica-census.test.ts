@@ -1,0 +1,99 @@
+import { expect, test, vi } from 'vitest';
+import { sha256 } from '#crypto';
+import { Census } from '../../../../node/replication/replica-census.ts';
+import { MemberCopies } from '../../../../node/replication/peer-inventory.ts';
+import { RecordSet, SECTION_RECORDS } from '../../../../node/replication/record-bitmap.ts';
+import { fc } from '../../../seeded.ts';
+
+const RECORDS = 100;
+const [NOW_MS, AWAY_MS] = [1_000, 100];
+const self = Uint8Array.of(0);
+const bits = fc.array(fc.boolean(), { minLength: RECORDS, maxLength: RECORDS });
+const said = fc.record({
+  held: bits,
+  through: fc.oneof(fc.constant(RECORDS), fc.nat(RECORDS)),
+  refuted: fc.array(fc.nat(RECORDS - 1), { maxLength: 6 }),
+  isRecent: fc.boolean(),
+  isNear: fc.boolean(),
+});
+
+function setOf(list: readonly boolean[]): RecordSet {
+  const set = new RecordSet();
+  for (const [number, isIn] of list.entries()) set.set(number, isIn);
+  return set;
+}
+
+test('counts words of records as one would count record by record', () => {
+  const world = fc.record({
+    held: bits,
+    gone: bits,
+    to: fc.nat(RECORDS),
+    copies: fc.integer({ min: 1, max: 4 }),
+    members: fc.array(said, { maxLength: 5 }),
+  });
+  fc.assert(
+    fc.property(world, ({ held, gone, to, copies, members }) => {
+      const others = members.map((one, i) => {
+        const member = new MemberCopies(Uint8Array.of(1 + i), one.isRecent ? NOW_MS : 0);
+        member.takeSection(0, setOf(one.held).section(0));
+        member.take({ marks: new Uint8Array(8), through: one.through }, RECORDS + 1, NOW_MS);
+        for (const number of one.refuted) member.proved(number, false);
+        return member;
+      });
+      const near = others.filter((_, i) => members[i]?.isNear);
+      const own = { held: setOf(held), gone: setOf(gone) };
+      const isInReach = (member: MemberCopies) => near.includes(member);
+      const census = new Census({ self, own, others, isInReach, copies, awayMs: AWAY_MS, nowMs: NOW_MS });
+      census.count(0, to);
+
+      const lacksOf = (number: number): number =>
+        copies -
+        Number(held[number]) -
+        others.filter(
+          (one, i) => members[i]?.isRecent && !one.isDoubted && (number >= one.through || one.holds(number)),
+        ).length;
+      const holders = (number: number) => near.filter((one) => one.holds(number)).length;
+      const short = [...Array(to).keys()].filter((number) => !gone[number] && lacksOf(number) > 0);
+      const unheld = short.filter((number) => !held[number] && holders(number) === 0);
+      const lost = unheld.filter((number) =>
+        others.every((one) => isInReach(one) && number < one.through),
+      ).length;
+      expect(census.result).toEqual({ short: short.length, lost, away: unheld.length - lost });
+      const mine = short.filter(
+        (number) => held[number] && Math.floor(number / 64) % (1 + holders(number)) === 0,
+      );
+      expect(census.work).toEqual(mine.map((number) => ({ number, lacks: lacksOf(number) })));
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('asks about no more single records of a million that lack a copy than it has work for', () => {
+  const own = { held: new RecordSet(), gone: new RecordSet() };
+  for (let i = 0; i < 16; i += 1) own.held.replace(i, new Uint8Array(SECTION_RECORDS / 8).fill(0xff));
+  const member = new MemberCopies(Uint8Array.of(1), 0);
+  const asked = vi.spyOn(member, 'holds');
+  const census = new Census({
+    self,
+    own,
+    others: [member],
+    isInReach: () => true,
+    copies: 2,
+    awayMs: AWAY_MS,
+    nowMs: NOW_MS,
+  });
+  census.count(0, 16 * SECTION_RECORDS);
+  expect(census.result).toEqual({ short: 16 * SECTION_RECORDS, lost: 0, away: 0 });
+  expect(asked).toHaveBeenCalledTimes(census.work.length);
+  expect(census.work).toHaveLength(1024);
+});
+
+test('hashes a section again when it has changed, and only then', () => {
+  const set = setOf([true]);
+  const changes = [() => set.set(9, true), () => set.replace(0, Uint8Array.of(6)), () => set.clear()];
+  for (const change of changes) {
+    expect(set.hashOf(0)).toBe(set.hashOf(0));
+    change();
+    expect(set.hashOf(0)).toEqual(sha256(set.section(0)));
+  }
+});

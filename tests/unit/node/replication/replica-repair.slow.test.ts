@@ -1,0 +1,202 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { HOLDER_AWAY_MS } from '#node/replication';
+import { DiskWorld } from './replication-fixture.ts';
+import type { Disk } from './replication-fixture.ts';
+
+const MINUTE_MS = 60_000;
+
+let world: DiskWorld;
+const open = (size: number, records = 60): DiskWorld => {
+  world = new DiskWorld(size);
+  world.write(records);
+  return world;
+};
+const status = (disk: Disk) => disk.keeper.status;
+afterEach(async () => world.close());
+
+describe('copies of records', () => {
+  it.each([4, 7])(
+    'are all there again after every disk of %i was lost, one after the other',
+    async (size) => {
+      open(size);
+      await world.clock.pass(MINUTE_MS);
+      for (const disk of world.disks) {
+        await world.lose(disk);
+        expect(world.fewestCopies()).toBe(world.copies - 1);
+        world.start(disk);
+        await world.clock.pass(MINUTE_MS);
+        expect(world.fewestCopies()).toBe(world.copies);
+        for (const one of world.disks)
+          expect(status(one)).toEqual({ records: 60, short: 0, away: 0, lost: 0, secondsLeft: 0 });
+      }
+    },
+  );
+
+  it('are said to be short while they are', async () => {
+    open(4);
+    await world.clock.pass(MINUTE_MS);
+    const [first, second] = world.disks as [Disk, Disk];
+    for (const disk of world.disks) disk.isFull = disk !== second;
+    await world.lose(first);
+    world.start(first);
+    await world.clock.pass(5 * MINUTE_MS);
+    const short = world.records.filter((record) => world.holders(record).length < world.copies).length;
+    expect(short).toBeGreaterThan(0);
+    for (const disk of world.disks)
+      expect(status(disk)).toMatchObject({ short, away: 0, lost: 0, secondsLeft: null });
+  });
+
+  it('count as complete while people go on writing and the last copies are under way', async () => {
+    open(4);
+    await world.clock.pass(MINUTE_MS);
+    const [late] = world.disks as [Disk];
+    for (let i = 0; i < 20; i += 1) {
+      world.write(5);
+      const fresh = world.records.slice(-5).filter((record) => world.holders(record).includes(late));
+      const blocks = fresh.flatMap((record) => record.blocks);
+      for (const { cid } of blocks) late.blocks.delete(cid.toString());
+      await world.clock.pass(4_000);
+      for (const { cid, bytes } of blocks) late.blocks.set(cid.toString(), bytes);
+      for (const { id } of fresh) await late.keeper.stored(id);
+      for (const disk of world.disks) expect(status(disk)?.short).toBe(0);
+    }
+  });
+
+  it('stay where they are while an institution may come back, and are made elsewhere when it stays away', async () => {
+    open(7);
+    await world.clock.pass(MINUTE_MS);
+    const [gone, ...others] = world.disks as [Disk, ...Disk[]];
+    await world.stop(gone);
+    await world.clock.pass(HOLDER_AWAY_MS - MINUTE_MS);
+    expect(world.sent).toBe(0);
+    await world.clock.pass(2 * MINUTE_MS);
+    const held = world.records.map((record) => world.holders(record).filter((disk) => disk !== gone).length);
+    expect(Math.min(...held)).toBe(world.copies);
+    expect(others.map((disk) => status(disk)?.short)).toEqual(others.map(() => 0));
+  });
+
+  it('do not wait anew for who is away when the others restart', async () => {
+    open(4);
+    await world.clock.pass(MINUTE_MS);
+    const [gone, ...others] = world.disks as [Disk, ...Disk[]];
+    await world.stop(gone);
+    for (let i = 0; i < 3; i += 1) {
+      await world.clock.pass(HOLDER_AWAY_MS / 3 + MINUTE_MS);
+      for (const disk of others) {
+        await world.stop(disk);
+        world.start(disk);
+      }
+    }
+    await world.clock.pass(MINUTE_MS);
+    expect(
+      world.records.every((record) => others.every((disk) => world.holders(record).includes(disk))),
+    ).toBe(true);
+  });
+
+  it('are known again after a restart without a look at each, unless some were lost meanwhile or the node was killed', async () => {
+    open(4, 2_000);
+    await world.clock.pass(MINUTE_MS);
+    const [disk] = world.disks as [Disk];
+    const whole = { records: 2_000, short: 0, away: 0, lost: 0, secondsLeft: 0 };
+    const restart = async (meanwhile = () => undefined as void): Promise<number> => {
+      await world.stop(disk);
+      meanwhile();
+      disk.looks = 0;
+      world.start(disk);
+      await world.clock.pass(MINUTE_MS);
+      expect(status(disk)).toEqual(whole);
+      expect(world.fewestCopies()).toBe(world.copies);
+      return disk.looks;
+    };
+    expect(await restart()).toBeLessThan(500);
+    const killed = new Map(disk.rows);
+    expect(await restart(() => void (disk.rows = killed))).toBeGreaterThanOrEqual(2_000);
+    const lose = (): void => {
+      for (const name of [...disk.blocks.keys()].filter((_, i) => i % 8 === 0)) disk.blocks.delete(name);
+    };
+    expect(await restart(lose)).toBeGreaterThanOrEqual(2_000);
+  });
+
+  it('are made elsewhere when a disk is full', async () => {
+    open(7);
+    await world.clock.pass(MINUTE_MS);
+    const [lost, full] = world.disks as [Disk, Disk];
+    full.isFull = true;
+    const before = full.blocks.size;
+    await world.lose(lost);
+    world.start(lost);
+    await world.clock.pass(2 * MINUTE_MS);
+    expect(world.fewestCopies()).toBe(world.copies);
+    expect(full.blocks.size).toBe(before);
+  });
+
+  it('of a holder that only says that it has them are made by others', async () => {
+    open(7);
+    await world.clock.pass(MINUTE_MS);
+    const [liar] = world.disks as [Disk];
+    liar.lies = true;
+    liar.blocks = new Map();
+    await world.clock.pass(10 * MINUTE_MS);
+    expect(world.fewestCopies()).toBe(world.copies);
+  });
+
+  it('that vanish from a disk in use are found by the questions of others, and come back', async () => {
+    open(4);
+    await world.clock.pass(MINUTE_MS);
+    const [emptied] = world.disks as [Disk];
+    emptied.blocks.clear();
+    await world.clock.pass(10 * MINUTE_MS);
+    expect(world.fewestCopies()).toBe(world.copies);
+  });
+
+  it('are made for and by members of a release that does not speak of them', async () => {
+    open(4);
+    const [old, other] = world.disks as [Disk, Disk];
+    old.isOld = true;
+    await world.clock.pass(MINUTE_MS);
+    expect(world.sent).toBe(0);
+    for (const disk of [other, old]) {
+      await world.lose(disk);
+      world.start(disk);
+      await world.clock.pass(12 * MINUTE_MS);
+      expect(world.fewestCopies()).toBe(world.copies);
+    }
+  });
+
+  it('of erased records are neither missed nor made', async () => {
+    open(4);
+    await world.clock.pass(MINUTE_MS);
+    const [lost] = world.disks as [Disk];
+    const erased = world.records.slice(0, 20);
+    for (const record of erased) {
+      record.isErased = true;
+      for (const disk of world.disks) {
+        for (const { cid } of record.blocks) disk.blocks.delete(cid.toString());
+        disk.keeper.released(record.id);
+      }
+    }
+    await world.lose(lost);
+    world.start(lost);
+    await world.clock.pass(MINUTE_MS);
+    expect(Math.max(...erased.map((record) => world.holders(record).length))).toBe(0);
+    for (const disk of world.disks)
+      expect(status(disk)).toEqual({ records: 40, short: 0, away: 0, lost: 0, secondsLeft: 0 });
+  });
+
+  it('that no institution has any more are called lost, and only when all were asked', async () => {
+    open(4);
+    await world.clock.pass(MINUTE_MS);
+    const [witness, ...others] = world.disks as [Disk, ...Disk[]];
+    const held = new Set(world.holders(world.records[0]!));
+    for (const disk of others) await world.lose(disk);
+    await world.lose(witness);
+    world.start(witness);
+    for (const disk of others.slice(1)) world.start(disk);
+    await world.clock.pass(HOLDER_AWAY_MS + MINUTE_MS);
+    expect(held.size).toBe(3);
+    expect(status(witness)).toMatchObject({ short: 60, away: 60, lost: 0 });
+    world.start(others[0]!);
+    await world.clock.pass(MINUTE_MS);
+    expect(status(witness)).toMatchObject({ short: 60, away: 0, lost: 60 });
+  });
+});

@@ -1,0 +1,123 @@
+import { afterEach, expect, it } from 'vitest';
+import { linkOf, sha256, uint32, utf8 } from '#crypto';
+import type { CID } from '#crypto';
+import { Scrub } from '#node/replication';
+import { AttachmentKeeper, BlockLinks } from '#node/runtime';
+import { openLedgerStore } from '#storage';
+import type { LedgerStore } from '#storage';
+import { scratchDirectory } from '../../storage/scratch-directory.ts';
+import { DiskWorld, logger, TestClock } from './replication-fixture.ts';
+
+const MINUTE_MS = 60_000;
+const ATTACHMENT = 3;
+const closing: (() => Promise<void> | void)[] = [];
+afterEach(async () => {
+  for (const close of closing.splice(0).toReversed()) await close();
+});
+
+/** A node that keeps attachments which the others have too. */
+function openKeeper(count: number, store: LedgerStore = openLedgerStore(scratchDirectory())) {
+  const clock = new TestClock();
+  const links = new BlockLinks(store);
+  const blocks = Array.from({ length: count }, (_, i) => utf8(`sealed ${i}`));
+  const cids = blocks.map((bytes) => linkOf('raw', bytes));
+  const elsewhere = new Map(cids.map((cid, i) => [cid.toString(), blocks[i]!]));
+  const here = new Map(elsewhere);
+  store.write(cids.flatMap((cid, i) => links.link(sha256(uint32(i)), new Uint8Array(32), [cid], ATTACHMENT)));
+  let asked = 0;
+  const attachments = new AttachmentKeeper({
+    store,
+    clock,
+    logger,
+    has: async (cid) => here.has(cid.toString()),
+    isErased: () => false,
+    fetch: async (cid) => {
+      asked += 1;
+      const bytes = elsewhere.get(cid.toString());
+      if (bytes === undefined) throw new Error('nobody has it');
+      here.set(cid.toString(), bytes);
+    },
+  });
+  const scrub = new Scrub({
+    rows: store,
+    clock,
+    logger,
+    has: async (cid) => here.has(cid.toString()),
+    read: async (cid) => {
+      const bytes = here.get(cid.toString());
+      if (bytes?.[0] === 0) here.delete(cid.toString());
+      return here.get(cid.toString());
+    },
+    attachments: (from, rows) => links.attachments(from, rows),
+    want: (wanted) => attachments.want(wanted),
+    reread: async () => undefined,
+  });
+  closing.push(
+    () => store.close(),
+    () => attachments.stop(),
+    () => scrub.stop(),
+  );
+  const start = (): void => {
+    attachments.start();
+    scrub.start();
+  };
+  return { clock, cids, here, elsewhere, attachments, start, asked: () => asked };
+}
+
+const isWhole = ({ cids, here }: { cids: CID[]; here: Map<string, Uint8Array> }): boolean =>
+  cids.every((cid) => (here.get(cid.toString())?.[0] ?? 0) !== 0);
+
+it('fetches every keyring and key share again when the blocks are gone and the ledger is not', async () => {
+  const node = openKeeper(700);
+  node.here.clear();
+  node.start();
+  await node.clock.pass(MINUTE_MS);
+  expect(isWhole(node)).toBe(true);
+  expect(node.attachments.missing()).toBe(0);
+});
+
+it('is not held up by attachments that nobody has any more', async () => {
+  const node = openKeeper(300);
+  node.here.clear();
+  for (const cid of node.cids.slice(0, 100)) node.elsewhere.delete(cid.toString());
+  node.start();
+  await node.clock.pass(MINUTE_MS);
+  expect(node.here.size).toBe(200);
+  expect(node.attachments.missing()).toBe(100);
+});
+
+it('finds an attachment that rotted before anybody reads it', async () => {
+  const node = openKeeper(50);
+  node.start();
+  await node.clock.pass(MINUTE_MS);
+  expect(node.asked()).toBe(0);
+  node.here.set(node.cids[7]!.toString(), new Uint8Array(8));
+  await node.clock.pass(20 * MINUTE_MS);
+  expect(isWhole(node)).toBe(true);
+  expect(node.asked()).toBe(1);
+});
+
+it('finds a record that rotted, and the others bring it back', async () => {
+  const world = new DiskWorld(4);
+  closing.push(() => world.close());
+  world.write(500);
+  await world.clock.pass(MINUTE_MS);
+  const [disk] = world.disks;
+  const record = world.records.find((one) => world.holders(one).includes(disk!))!;
+  disk!.blocks.delete(record.blocks[1]!.cid.toString());
+  expect(world.fewestCopies()).toBe(world.copies - 1);
+  const scrub = new Scrub({
+    rows: { get: () => undefined, writeSoon: () => undefined },
+    clock: world.clock,
+    logger,
+    has: async () => true,
+    read: async () => undefined,
+    attachments: () => ({ cids: [], next: undefined }),
+    want: () => undefined,
+    reread: (number) => disk!.keeper.reread(number),
+  });
+  scrub.start();
+  closing.push(() => scrub.stop());
+  await world.clock.pass(2 * MINUTE_MS);
+  expect(world.fewestCopies()).toBe(world.copies);
+});

@@ -1,0 +1,290 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { encode, utf8 } from '#crypto';
+import { decodeCertificate, encodeCertificate } from '#consensus';
+import { hashTransaction } from '#consensus/ledger';
+import { answerPast, readPast, StateKeeper } from '#node/runtime';
+import { createNodeServices } from '#node/services';
+import { copyLedger } from '#storage';
+import { INSTITUTIONS, node } from '../../ledger/consortium.ts';
+import { scratchDirectory } from '../../storage/scratch-directory.ts';
+import { decodeWire, encodeWire } from '../../../../node/consensus/messages.ts';
+import { Chain, silent } from '../test-chain.ts';
+import { HONEST, killedAtEachMoment, LIAR, liesOf, register, Source, until } from './sync-fixture.ts';
+import type { Tell } from './sync-fixture.ts';
+
+const LEFT_AT = 4;
+const OWN = utf8('own');
+const source = new Source();
+const { joining, follow } = source;
+/** That of block 2 is the first. */
+const transactions: Uint8Array[] = [];
+
+async function goOn(blocks: number): Promise<void> {
+  for (let i = 0; i < blocks; i += 1) transactions.push(await register(source, `a${transactions.length}`));
+}
+
+beforeAll(async () => {
+  await source.commit();
+  await goOn(11);
+});
+
+afterAll(() => source.store.close());
+
+/** A member that was there for the first blocks, with a row of its own and its state in pages. */
+async function absent(): Promise<Chain> {
+  const chain = new Chain();
+  await follow(chain, LEFT_AT);
+  chain.store.put('room', OWN, OWN);
+  Array.from(new StateKeeper(chain).storeRows(chain.application.state.entries(), LEFT_AT));
+  chain.restart(2);
+  return chain;
+}
+
+function expectLevel({ application, store }: Chain): void {
+  expect(application.head()).toEqual(source.application.head());
+  expect([...application.state.entries()]).toEqual([...source.application.state.entries()]);
+  for (let at = 1; at <= LEFT_AT; at += 1) expect(store.blockAt(at)).toEqual(source.store.blockAt(at));
+  expect(store.get('room', OWN)).toEqual(OWN);
+}
+
+/** Takes the blocks that it lacks; then it has every one, and knows where each transaction is. */
+async function expectWhole(chain: Chain): Promise<void> {
+  const { past } = joining(chain);
+  past.start();
+  await until(() => past.isWhole);
+  expectLevel(chain);
+  for (let at = 1; at <= source.application.height; at += 1)
+    expect(chain.store.blockAt(at)).toEqual(source.store.blockAt(at));
+  for (const [i, wire] of transactions.entries())
+    expect(chain.store.findTransaction(hashTransaction(wire))).toEqual({ height: i + 2, index: 0 });
+  chain.store.close();
+}
+
+async function expectUntouched(chain: Chain): Promise<void> {
+  expect([chain.application.height, readPast(chain.store)]).toEqual([LEFT_AT, undefined]);
+  await follow(chain);
+  await expectWhole(chain);
+}
+
+describe('a member that was away for long', () => {
+  test('takes the state of the others, goes on from it, and keeps what it had', async () => {
+    const chain = await absent();
+    const shares: number[] = [];
+    const onPause = (): void => void shares.push(begin.progress!.done / begin.progress!.all);
+    const { begin, returning } = joining(chain, { onPause });
+    expect(await returning.leap()).toBe(true);
+    expect([shares[0]! < 0.1, shares.at(-1), shares]).toEqual([true, 1, shares.toSorted((a, b) => a - b)]);
+    expectLevel(chain);
+    expect(readPast(chain.store)).toEqual({ done: LEFT_AT, all: source.application.height });
+    expect(chain.store.blockAt(LEFT_AT + 1)).toBeUndefined();
+    await goOn(2);
+    await follow(chain);
+    // As a crash leaves it: the database does not know the newest blocks.
+    const crashed = new Chain(chain.copy());
+    chain.store.close();
+    await expectWhole(crashed);
+  });
+
+  test('is whole after a kill at any moment, before the leap or after it', async () => {
+    const heights = new Set<number>();
+    const killed = await killedAtEachMoment(source, await absent(), ({ returning }) => returning.leap());
+    expect(killed.length).toBeGreaterThan(5);
+    for (const chain of killed) {
+      heights.add(chain.application.height);
+      await joining(chain).returning.leap();
+      await expectWhole(chain);
+    }
+    expect([...heights]).toEqual([LEFT_AT, source.application.height]);
+  });
+
+  test('leaps again before it has the blocks of the first time', async () => {
+    const chain = await absent();
+    await joining(chain).returning.leap();
+    await goOn(2);
+    await follow(chain);
+    await goOn(3);
+    expect(await joining(chain).returning.leap()).toBe(true);
+    expect(readPast(chain.store)).toEqual({ done: LEFT_AT, all: source.application.height });
+    chain.restart(2);
+    await expectWhole(chain);
+  });
+
+  test.each(['lacks', 'has'])('has a backup that is whole while it %s the missed blocks', async (what) => {
+    const chain = await absent();
+    const { returning, past } = joining(chain);
+    await returning.leap();
+    await goOn(1);
+    await follow(chain);
+    if (what === 'has') past.start();
+    await until(() => past.isWhole);
+    const backup = scratchDirectory();
+    await chain.store.allSynced();
+    await copyLedger(join(chain.directory, 'ledger.sqlite'), join(backup, 'ledger.sqlite'));
+    chain.store.close();
+    await expectWhole(new Chain(backup));
+  });
+
+  test('drops a waiting transaction that a missed block has', async () => {
+    const chain = await absent();
+    expect(chain.application.mempool.admit(transactions.at(-1)!, true).kind).toBe('new');
+    await joining(chain).returning.leap();
+    expect(chain.application.mempool.size).toBe(0);
+    chain.store.close();
+  });
+
+  test('tells nobody that his nonce is used while the block with his transaction may be missing', async () => {
+    const chain = await absent();
+    const { returning, past } = joining(chain);
+    await returning.leap();
+    const { application, store } = chain;
+    const relay = { submit: (wire: Uint8Array) => application.mempool.admit(wire, true) };
+    const parts = {
+      application,
+      store,
+      past,
+      relay,
+      quorumInReach: () => true,
+      setTimeout: () => () => undefined,
+    };
+    const services = createNodeServices(parts as unknown as Parameters<typeof createNodeServices>[0]);
+    const again = () => services.submit(transactions[LEFT_AT]!, { signal: new AbortController().signal });
+    await expect(again()).rejects.toMatchObject({ code: 'unavailable' });
+    past.start();
+    await until(() => past.isWhole);
+    expect(await again()).toMatchObject({ height: LEFT_AT + 2 });
+    store.close();
+  });
+
+  test.each(liesOf(source))('is not misled by %s', async (_name, lie) => {
+    const chain = await absent();
+    const tell: Tell = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
+    expect(await joining(chain, { tell, peers: [LIAR] }).returning.leap()).toBe(false);
+    expect(chain.application.height).toBe(LEFT_AT);
+    expect(await joining(chain, { tell, peers: [LIAR, HONEST] }).returning.leap()).toBe(true);
+    expectLevel(chain);
+    chain.store.close();
+  });
+
+  let slowMs = 0;
+  test.each<[string, Parameters<typeof joining>[1]]>([
+    ['the blocks are quicker', { costs: { blocksMin: 2, leapMs: 0, pieceMs: 40 } }],
+    ['it missed few', { costs: { blocksMin: 64, leapMs: 0, pieceMs: 0 } }],
+    ['the disk has no room', { requireDisk: () => Promise.reject(new Error('full')) }],
+    ['the pieces come too slowly', { aheadMs: () => slowMs, onPause: () => void (slowMs += 60_000) }],
+    [
+      'it is shown other blocks than it missed',
+      { tellPast: () => answerPast(source.application, encode(2)) },
+    ],
+  ])('goes on block by block when %s', async (_name, init) => {
+    const chain = await absent();
+    expect(await joining(chain, init).returning.leap()).toBe(false);
+    await expectUntouched(chain);
+  });
+
+  test('takes no state of a chain that does not go on from its own head', async () => {
+    const chain = new Chain();
+    await chain.commit();
+    await register(chain, 'somebody else');
+    expect(await joining(chain).returning.leap()).toBe(false);
+    expect(chain.application.height).toBe(2);
+    chain.store.close();
+  });
+
+  test('takes no state under rules that it does not know, and takes it after an update', async () => {
+    const newer = new Source();
+    await newer.commit();
+    const chain = new Chain();
+    await newer.follow(chain);
+    await newer.adopt();
+    for (let i = 0; i < 4; i += 1) await newer.commit();
+    chain.restart(1);
+    expect(await newer.joining(chain).returning.leap()).toBe(false);
+    chain.restart(2);
+    expect(await newer.joining(chain).returning.leap()).toBe(true);
+    for (const { store } of [chain, newer]) store.close();
+  });
+
+  test('notices it while it runs, tries again after a failure, and leaves nothing of that on the disk', async () => {
+    const chain = await absent();
+    const rests: number[] = [];
+    const events: string[] = [];
+    let [newest, looks] = [LEFT_AT, 0];
+    const { returning, asked } = joining(chain, {
+      newest: () => ((looks += 1), newest),
+      logger: { ...silent, warn: (_facts, event) => void events.push(event) },
+      tell: (_peer, said, request) => {
+        if (request.length === 0) rests.push([...chain.store.coming.rows()].length);
+        return rests.length === 1 && request[1] === 6 ? null : said;
+      },
+    });
+    returning.start({ onLeap: () => events.push('leapt'), onFailure: () => events.push('failed') });
+    await until(() => looks > 3);
+    expect(asked).toEqual([]);
+    newest = source.application.height;
+    await until(() => events.length === 2);
+    await returning.stop();
+    expect([events, rests]).toEqual([
+      ['state-not-taken', 'leapt'],
+      [0, 0],
+    ]);
+    expect(existsSync(join(chain.directory, 'coming.pages'))).toBe(false);
+    await expectWhole(chain);
+  });
+});
+
+describe('while it was away an institution joined, and left again', () => {
+  let changed: Source;
+
+  beforeAll(async () => {
+    changed = new Source();
+    const { signer } = changed;
+    await changed.commit();
+    await changed.decide(signer.sign('north-admin-1', 'membership.admit', signer.application('fifth', 6)));
+    while (signer.height < 8) await changed.commit();
+    const removal = { institution: node('fifth').id, fromHeight: 13 };
+    await changed.decide(signer.sign('north-admin-1', 'membership.remove', removal), INSTITUTIONS);
+    while (signer.height < 16) await changed.commit();
+    expect(changed.application.changes()).toHaveLength(2);
+  });
+
+  afterAll(() => changed.store.close());
+
+  test.each([1, 7])('it proves both changes to others at once, having left at block %i', async (height) => {
+    const chain = new Chain();
+    await changed.follow(chain, height);
+    const { returning, past } = changed.joining(chain);
+    expect(await returning.leap()).toBe(true);
+    expect(chain.application.changes()).toEqual(changed.application.changes());
+    past.start();
+    await until(() => past.isWhole);
+    chain.restart(2);
+    expect(chain.application.head()).toEqual(changed.application.head());
+    chain.store.close();
+  });
+
+  test('it takes nothing from a member that keeps the changes to itself', async () => {
+    const chain = new Chain();
+    const tell: Tell = (_peer, said, request) => (request.length === 0 ? said.with(2, {}) : said);
+    const { begin } = changed.joining(chain, { tell });
+    const offers = await begin.look();
+    expect([offers.length, await begin.take(offers[0]!), chain.application.height]).toEqual([1, false, 0]);
+    chain.store.close();
+  });
+
+  test('it keeps no false certificate that comes with the block of a change', async () => {
+    const chain = new Chain();
+    const tellPast = (_peer: Uint8Array, bytes: Uint8Array): Uint8Array => {
+      const said = decodeWire(bytes);
+      const blocks = (said.kind === 'range' ? said.blocks : []).map(({ block, certificate }) => ({
+        block,
+        certificate: encodeCertificate({ ...decodeCertificate(certificate), round: 1 }),
+      }));
+      return encodeWire({ kind: 'range', blocks });
+    };
+    await changed.joining(chain, { tellPast }).begin.run();
+    expect(chain.application.changes()).toEqual(changed.application.changes());
+    chain.store.close();
+  });
+});

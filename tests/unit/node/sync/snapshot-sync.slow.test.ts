@@ -1,0 +1,140 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { encode } from '#crypto';
+import { answerPast, readPast } from '#node/runtime';
+import { Chain } from '../test-chain.ts';
+import { HONEST, killedAtEachMoment, LIAR, liesOf, register, Source, until } from './sync-fixture.ts';
+import type { Tell } from './sync-fixture.ts';
+
+const BLOCKS = 12;
+const source = new Source();
+const { joining, follow } = source;
+
+beforeAll(async () => {
+  await source.commit();
+  for (let i = 1; i < BLOCKS; i += 1) await register(source, `a${i}`);
+});
+
+afterAll(() => source.store.close());
+
+describe('a node without a ledger', () => {
+  test('begins with the state of the others, votes on it, and has the blocks before afterwards', async () => {
+    const chain = new Chain();
+    const { begin, past, asked, woken } = joining(chain);
+    await begin.run();
+    const { height } = source.application;
+    expect(chain.application.head()).toEqual(source.application.head());
+    expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
+    expect(asked.length).toBeGreaterThan(5);
+    expect([begin.progress, past.progress]).toEqual([undefined, { part: 'blocks', done: 0, all: height }]);
+    expect(chain.application.blockAt(1)).toBeUndefined();
+    await register(source, 'since');
+    await follow(chain);
+    past.start();
+    await until(() => past.progress === undefined);
+    expect(woken()).toBeGreaterThan(0);
+    for (let at = 1; at <= height + 1; at += 1)
+      expect(chain.application.blockAt(at)).toEqual(source.application.blockAt(at));
+    chain.restart(3);
+    expect(chain.application.head()).toEqual(source.application.head());
+    expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
+    chain.store.close();
+  });
+
+  test('goes on after a kill with the pieces that it has', async () => {
+    const chain = new Chain();
+    let pieces = 0;
+    let all = 0;
+    const broken = joining(chain, {
+      tell: (_peer, said, request) => {
+        if (request.length === 0)
+          all = (said[3] as unknown[]).filter((one) => typeof one !== 'number').length;
+        if (request.length > 0 && ++pieces > 6) throw new Error('gone');
+        return said;
+      },
+    });
+    await broken.begin.run();
+    expect(chain.application.height).toBe(0);
+    chain.restart(3);
+    const { begin, asked } = joining(chain);
+    await begin.run();
+    expect(chain.application.head()).toEqual(source.application.head());
+    // What was on its way then is asked for once more.
+    expect(broken.asked.length + asked.length).toBeLessThanOrEqual(2 + pieces + all);
+    chain.store.close();
+  });
+
+  test('is whole after a kill at any moment of its beginning', async () => {
+    const { height } = source.application;
+    const heights = new Set<number>();
+    for (const chain of await killedAtEachMoment(source, new Chain(), ({ begin }) => begin.run())) {
+      heights.add(chain.application.height);
+      await joining(chain).begin.run();
+      expect(chain.application.head()).toEqual(source.application.head());
+      expect(chain.application.state.root).toEqual(source.application.state.root);
+      expect(readPast(chain.store)).toEqual({ done: 0, all: height });
+      chain.store.close();
+    }
+    expect([...heights]).toEqual([0, height]);
+  });
+
+  test('begins with the state as it was offered while blocks go on', async () => {
+    const chain = new Chain();
+    let isChanged = false;
+    const { height } = source.application;
+    const { begin } = joining(chain, {
+      tell: async (_peer, said, request) => {
+        if (request.length > 0 && !isChanged) {
+          isChanged = true;
+          for (const name of ['b', 'c', 'd']) await register(source, `${name}${height}`);
+        }
+        return said;
+      },
+    });
+    await begin.run();
+    expect(chain.application.height).toBe(height);
+    await follow(chain);
+    expect(chain.application.head()).toEqual(source.application.head());
+    chain.store.close();
+  });
+
+  test.each(liesOf(source))('is not misled by %s, and takes the state from the next', async (_name, lie) => {
+    const chain = new Chain();
+    const tell: Tell = (peer, said, request) => (peer === LIAR ? lie(said, request) : said);
+    const { begin } = joining(chain, { tell, peers: [LIAR, HONEST] });
+    await begin.run();
+    expect(chain.application.head()).toEqual(source.application.head());
+    expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
+    chain.store.close();
+  });
+
+  test('begins with the first block where the ledger is small, or nobody has one', async () => {
+    const chain = new Chain();
+    const { begin, asked } = joining(chain, { tell: () => null });
+    await begin.run();
+    expect(asked).toHaveLength(1);
+    expect([chain.application.height, readPast(chain.store)]).toEqual([0, undefined]);
+    await follow(chain);
+    expect(chain.application.state.root).toEqual(source.application.state.root);
+    chain.store.close();
+  });
+
+  test('takes older blocks from nobody who changes them', async () => {
+    const chain = new Chain();
+    const lies: Uint8Array[] = [];
+    const { begin, past } = joining(chain, {
+      peers: [LIAR, HONEST],
+      tellPast: (peer, said) => {
+        if (peer !== LIAR) return said;
+        lies.push(said);
+        return answerPast(source.application, encode(2 + lies.length));
+      },
+    });
+    await begin.run();
+    past.start();
+    await until(() => past.progress === undefined);
+    expect(lies).toHaveLength(1);
+    for (let at = 1; at <= chain.application.height; at += 1)
+      expect(chain.application.blockAt(at)).toEqual(source.application.blockAt(at));
+    chain.store.close();
+  });
+});

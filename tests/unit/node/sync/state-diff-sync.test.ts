@@ -1,0 +1,119 @@
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { decode, encode } from '#crypto';
+import { decodeBlock, decodeCertificate } from '#consensus';
+import { answerChanges, ChangesAhead, judgingInParts } from '#node/runtime';
+import { FAR_BLOCKS } from '../../../../node/sync/state-diff-sync.ts';
+import { backend, node, person } from '../../ledger/consortium.ts';
+import { Chain, silent } from '../test-chain.ts';
+
+const BLOCKS = 8;
+const REGISTERED = 2;
+const [HONEST, LIAR] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
+
+/** Of successive blocks: key, value, key, value. */
+type Told = (Uint8Array | null)[][];
+
+const source = new Chain();
+
+beforeAll(async () => {
+  await source.commit();
+  for (let i = 1; i < BLOCKS; i += 1) {
+    for (const name of [`a${i}`, `b${i}`]) {
+      const { publicKeys: keys } = person(name);
+      const body = { role: 'patient', home: node('north').id, keys, profile: null } as const;
+      source.application.mempool.admit(source.signer.sign(name, 'person.register', body), true);
+    }
+    await source.commit();
+  }
+});
+
+afterAll(() => source.store.close());
+
+/** A node that takes all blocks of the source, and hears from each peer what `tell` makes of the truth. */
+async function join(
+  tell: (peer: Uint8Array, told: Told) => unknown,
+  { peers = [HONEST], newest = BLOCKS + FAR_BLOCKS, from = new Chain(), through = BLOCKS } = {},
+) {
+  const asked: Uint8Array[] = [];
+  const ahead = new ChangesAhead({
+    application: from.application,
+    clock: { now: () => from.nowMs, setTimeout: () => () => undefined },
+    logger: silent,
+    newest: () => newest,
+    peers: () => peers,
+    ask: async (peer, request) => {
+      asked.push(peer);
+      return encode(tell(peer, decode(answerChanges(source.store.stateRows, request), 2 ** 20) as Told));
+    },
+  });
+  const judging = judgingInParts(from.application, ahead);
+  const verify = vi.spyOn(backend.signatures, 'verify');
+  const check = vi.spyOn(from.application, 'check');
+  for (let at = from.application.height + 1; at <= through; at += 1) {
+    const { block, certificate } = source.application.blockAt(at)!;
+    const decoded = decodeBlock(block.slice());
+    expect(await judging.validate(decoded, true)).toEqual({ ok: true });
+    await judging.commit(decoded, decodeCertificate(certificate.slice()));
+  }
+  const [signatures, executed] = [verify, check].map(({ mock }) => mock.calls.length) as [number, number];
+  verify.mockRestore();
+  check.mockRestore();
+  return { chain: from, asked, signatures, executed };
+}
+
+const truth = (_peer: Uint8Array, told: Told): Told => told;
+
+describe('a node that is far behind', () => {
+  test('has the state of the others without checking what their quorum has checked, also after a restart', async () => {
+    const told = await join(truth);
+    const executed = await join(truth, { newest: BLOCKS });
+    expect(executed.asked).toEqual([]);
+    expect([told.executed, executed.executed]).toEqual([0, REGISTERED * (BLOCKS - 1)]);
+    // What is left are the certificates within the blocks.
+    expect(executed.signatures - told.signatures).toBeGreaterThanOrEqual(REGISTERED * (BLOCKS - 1));
+    for (const { chain } of [told, executed]) {
+      expect(chain.application.state.root).toEqual(source.application.state.root);
+      chain.restart(3);
+      expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
+      chain.store.close();
+    }
+  });
+
+  test('goes on where it was when it was killed on the way', async () => {
+    const { chain } = await join(truth, { through: 4 });
+    chain.restart(3);
+    expect(chain.application.height).toBe(4);
+    await join(truth, { from: chain });
+    expect(chain.application.state.root).toEqual(source.application.state.root);
+    chain.store.close();
+  });
+
+  const other = new Uint8Array(32).fill(7);
+  test.each<[string, (told: Told) => unknown]>([
+    ['a row less', (told) => told.map((rows) => rows.slice(2))],
+    ['a row more', (told) => told.map((rows) => [...rows, new Uint8Array(32).fill(255), other])],
+    ['a row twice', (told) => told.map((rows) => [...rows.slice(0, 2), ...rows])],
+    ['another value', (told) => told.map(([key, , ...rows]) => [key, other, ...rows])],
+    ['a row removed', (told) => told.map(([key, , ...rows]) => [key, null, ...rows])],
+    ['rows of another block', (told) => told.toReversed()],
+    ['a key without a value', (told) => told.map((rows) => rows.slice(0, -1))],
+    ['something else', () => 'rows'],
+  ])('is not misled by %s, and asks the next', async (_name, lie) => {
+    const tell = (peer: Uint8Array, told: Told): unknown => (peer === LIAR ? lie(told) : told);
+    const { chain, asked, executed } = await join(tell, { peers: [HONEST, LIAR] });
+    expect(asked).toEqual([LIAR, HONEST]);
+    // At most the block about which it lied.
+    expect(executed).toBeLessThanOrEqual(REGISTERED);
+    expect(chain.application.state.root).toEqual(source.application.state.root);
+    chain.store.close();
+  });
+
+  test('executes the blocks when nobody tells', async () => {
+    const { chain, asked } = await join(() => {
+      throw new Error('refused');
+    });
+    expect(asked).toHaveLength(1);
+    expect(chain.application.state.root).toEqual(source.application.state.root);
+    chain.store.close();
+  });
+});

@@ -1,0 +1,159 @@
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { decode, encode } from '#crypto';
+import { decodeBlock, decodeCertificate } from '#consensus';
+import { answerPast, Joining, PastBlocks, Returning, StateOffers } from '#node/runtime';
+import { backend, node, person } from '../../ledger/consortium.ts';
+import { Chain, silent } from '../test-chain.ts';
+
+export const [HONEST, LIAR] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
+
+/** An answer as it was decoded: changed on purpose, so of any form. */
+// oxlint-disable-next-line typescript/no-explicit-any
+type Said = any;
+export type Tell = (peer: Uint8Array, said: Said, request: number[]) => unknown;
+
+interface Peers extends Partial<ConstructorParameters<typeof Returning>[0]> {
+  readonly tell?: Tell;
+  readonly peers?: readonly Uint8Array[];
+  readonly pieceWeightMax?: number;
+  readonly tellPast?: (peer: Uint8Array, said: Uint8Array) => Uint8Array;
+  /** Whenever the node lets others have their turn. */
+  readonly onPause?: () => void;
+  readonly aheadMs?: () => number;
+}
+
+/** Gives the transaction. */
+export async function register(chain: Chain, name: string): Promise<Uint8Array> {
+  const { publicKeys: keys } = person(name);
+  const body = { role: 'patient', home: node('north').id, keys, profile: null } as const;
+  const wire = chain.signer.sign(name, 'person.register', body);
+  chain.application.mempool.admit(wire, true);
+  await chain.commit();
+  return wire;
+}
+
+export async function until(isThere: () => boolean): Promise<void> {
+  while (!isThere()) await new Promise((resolve) => setTimeout(resolve, 5));
+}
+
+/** The ledger of the members that stayed. */
+export class Source extends Chain {
+  /** What another node does with members that give what `tell` makes of the truth. */
+  readonly joining = (chain: Chain, init: Peers = {}) => {
+    const { tell = (_peer, said) => said, tellPast = (_peer, said) => said, peers = [HONEST] } = init;
+    const clock = {
+      now: () => Date.now() + (init.aheadMs?.() ?? 0),
+      setTimeout: (run: () => void, ms: number) => {
+        if (ms === 0) init.onPause?.();
+        const timer = setTimeout(run, Math.min(ms, 5));
+        return () => clearTimeout(timer);
+      },
+    };
+    const asked: unknown[] = [];
+    const limits = { heightMin: 1, weightMin: 1, pieceWeightMax: init.pieceWeightMax ?? 1_000 };
+    const stayed = { now: () => 0, setTimeout: () => () => undefined };
+    const offers = new StateOffers({ application: this.application, clock: stayed, limits });
+    const { application, store, signer } = chain;
+    const own = {
+      backend,
+      genesis: signer.genesis,
+      application,
+      store,
+      clock,
+      logger: init.logger ?? silent,
+    };
+    let blocks = 0;
+    const past = new PastBlocks({
+      ...own,
+      peers: () => peers,
+      ask: async (peer, request) => tellPast(peer, answerPast(this.application, request)),
+      onBlocks: () => (blocks += 1),
+    });
+    const blocksFrom = (peer: Uint8Array, height: number) => past.blocksFrom(peer, height);
+    const begin = new Joining({
+      ...own,
+      peers: () => peers,
+      needed: () => peers.length,
+      ask: async (peer, request) => {
+        const question = decode(request, 100) as number[];
+        asked.push(question);
+        return encode(await tell(peer, decode(offers.answer(request), 1_000_000), question));
+      },
+      blocksFrom,
+    });
+    const returning = new Returning({
+      ...own,
+      joining: begin,
+      blocksFrom,
+      newest: () => this.application.height,
+      requireDisk: async () => undefined,
+      resting: (work) => work(),
+      costs: { blocksMin: 2, leapMs: 0, pieceMs: 0 },
+      ...init,
+    });
+    return { begin, returning, past, asked, woken: () => blocks };
+  };
+
+  /** Goes on with the blocks that were made here since. */
+  readonly follow = async (chain: Chain, height = this.application.height): Promise<void> => {
+    for (let at = chain.application.height + 1; at <= height; at += 1) {
+      const { block, certificate } = this.application.blockAt(at)!;
+      await chain.application.commit(decodeBlock(block.slice()), decodeCertificate(certificate.slice()));
+    }
+  };
+}
+
+/** The node started anew from its disk as it was at each pause of a run, after the leap, and between the two steps of that. */
+export async function killedAtEachMoment(
+  source: Source,
+  chain: Chain,
+  run: (parts: ReturnType<Source['joining']>) => Promise<unknown>,
+): Promise<Chain[]> {
+  const disks: string[] = [];
+  const onPause = (): void => void disks.push(chain.copy());
+  onPause();
+  await run(source.joining(chain, { pieceWeightMax: 8_000, onPause }));
+  onPause();
+  cpSync(join(disks.at(-1)!, 'state.pages'), join(disks.at(-1)!, 'coming.pages'));
+  cpSync(join(disks[0]!, 'state.pages'), join(disks.at(-1)!, 'state.pages'));
+  onPause();
+  chain.store.close();
+  return disks.map((directory) => new Chain(directory));
+}
+
+export function liesOf(source: Source): [string, (said: Said, request: number[]) => unknown][] {
+  const other = new Uint8Array(32).fill(7);
+  const pieceOf = (change: (rows: Said) => unknown) => (said: Said, request: number[]) =>
+    request.length === 0 ? said : change(said);
+  return [
+    ['a row less', pieceOf((rows) => rows.slice(2))],
+    ['a row more', pieceOf((rows) => [...rows, new Uint8Array(32).fill(255), other])],
+    ['another value', pieceOf(([key, , ...rows]: Said) => [key, other, ...rows])],
+    ['no rows', pieceOf(() => [])],
+    ['a state that it does not keep', pieceOf(() => null)],
+    ['something else', pieceOf(() => 'rows')],
+    [
+      'another outline',
+      (said, request) => (request.length === 0 ? [...said.slice(0, 3), said[3].slice(1)] : said),
+    ],
+    [
+      'an outline of another state',
+      (said, request) => (request.length === 0 ? [...said.slice(0, 3), [[other, new Uint8Array(32)]]] : said),
+    ],
+    [
+      'a certificate of another block',
+      (said, request) =>
+        request.length === 0 ? [said[0], source.application.blockAt(2)!.certificate, said[2], said[3]] : said,
+    ],
+    [
+      'a first piece that leaves room before it',
+      (said, request) => {
+        const isPiece = (one: Said): boolean => typeof one !== 'number';
+        if (request.length === 0) said[3].find(isPiece)[1] = new Uint8Array(32).with(31, 1);
+        return said;
+      },
+    ],
+    ['nonsense', () => 7],
+  ];
+}

@@ -1,0 +1,91 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { stateKeys } from '#consensus/ledger';
+import { Looks } from '../../../node/services/viewer-presence.ts';
+
+const MINUTE = 60_000;
+const MARIA = new Uint8Array(32).fill(1);
+const OTHER = new Uint8Array(32).fill(2);
+const { signal } = new AbortController();
+const look = (patient: Uint8Array): Uint8Array[] => [stateKeys.person(patient), stateKeys.look(patient)];
+
+let nowMs: number;
+let timers: { run: () => void; atMs: number }[];
+let looks: Looks;
+
+beforeEach(() => {
+  [nowMs, timers] = [0, []];
+  looks = new Looks({
+    now: () => nowMs,
+    setTimeout: (run, ms) => {
+      const timer = { run, atMs: nowMs + ms };
+      timers.push(timer);
+      return () => (timers = timers.filter((one) => one !== timer));
+    },
+  });
+});
+
+function pass(ms: number): void {
+  nowMs += ms;
+  for (const { run, atMs } of timers) if (atMs <= nowMs) run();
+}
+
+/** A gateway has asked, and nobody looked for an hour. */
+async function quiet(patient = MARIA): Promise<void> {
+  expect(await looks.isLookedAt(patient, signal)).toBe(true);
+  pass(59 * MINUTE);
+}
+
+describe('whether somebody looks at a patient', () => {
+  it('is said of one nobody has asked about, since nobody knows', async () => {
+    expect(await looks.isLookedAt(MARIA, signal)).toBe(true);
+  });
+
+  it('is answered the moment somebody does, and stays so for a while', async () => {
+    await quiet();
+    const answer = looks.isLookedAt(MARIA, signal);
+    looks.read(look(OTHER));
+    looks.read([stateKeys.person(MARIA)]);
+    expect(timers).toHaveLength(1);
+    looks.read(look(MARIA));
+    expect(await answer).toBe(true);
+    expect(timers).toEqual([]);
+    pass(9 * MINUTE);
+    expect(await looks.isLookedAt(MARIA, signal)).toBe(true);
+  });
+
+  it('is answered with no when nobody does for half a minute, or when who asks is gone', async () => {
+    await quiet();
+    const answer = looks.isLookedAt(MARIA, signal);
+    pass(MINUTE / 2);
+    expect(await answer).toBe(false);
+    const gone = new AbortController();
+    const last = looks.isLookedAt(MARIA, gone.signal);
+    gone.abort();
+    expect(await last).toBe(false);
+  });
+
+  it('shows in the ledger when it happens at another institution', async () => {
+    await quiet();
+    const answer = looks.isLookedAt(MARIA, signal);
+    looks.committed([
+      { kind: 'record.anchor', patient: MARIA },
+      { kind: 'access.report', patient: OTHER },
+    ]);
+    expect(timers).toHaveLength(1);
+    looks.committed([{ kind: 'access.report', patient: MARIA }]);
+    expect(await answer).toBe(true);
+  });
+
+  it('keeps no more than so many waiting', async () => {
+    const patients = Array.from({ length: 1_025 }, (_, i) =>
+      new Uint8Array(32).fill(i % 256).fill(i >> 8, 16),
+    );
+    for (const patient of patients) await looks.isLookedAt(patient, signal);
+    pass(30 * MINUTE);
+    const answers = patients.map((patient) => looks.isLookedAt(patient, signal));
+    expect(timers).toHaveLength(1_024);
+    expect(await answers.at(-1)).toBe(false);
+    pass(MINUTE);
+    expect(new Set(await Promise.all(answers))).toEqual(new Set([false]));
+  });
+});

@@ -1,0 +1,259 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { derivePersonKeys, rootFromRecoveryCode, toHex, utf8 } from '#crypto';
+import type { PersonKeys } from '#crypto';
+import { EMERGENCY_REASONS, RECOVERY_WINDOW_MS, RULES_KNOWN, signKeyChange } from '#consensus/ledger';
+import { keysUnderId, newRecoveryCode, openVault, reviewAccess, sealVault } from '#client/sdk';
+import type { Profile, Progress } from '#client/sdk';
+import { PatientRegistration } from '#client/fhir';
+import { RecoveredAccounts } from '../../../../node/indexes/recovered-accounts.ts';
+import { AccountNode, byCode, countReadable, passkey } from '../support/account-node.ts';
+import { admit, everything, failure, NOVEMBER, openClinic, readings } from '../support/clinic.ts';
+import type { Clinic } from '../support/clinic.ts';
+
+const DAY_MS = 86_400_000;
+const OLD = { name: 'maria', passphrase: 'seven storks over the mill' };
+const NEW = { name: 'maria', passphrase: 'nine herons by the weir' };
+const PROFILE: Profile = {
+  family: 'Keller',
+  given: 'Nina',
+  birthDate: '1980-02-03',
+  sex: '',
+  number: '',
+  speciality: '',
+  contact: '',
+  message: '',
+};
+
+const opened: AccountNode[] = [];
+afterEach(() => Promise.all(opened.splice(0).map(({ served }) => served.dashboard.stop())));
+
+async function open(rules = RULES_KNOWN): Promise<Clinic & { node: AccountNode; recoveryCode: string }> {
+  const clinic = await openClinic(rules);
+  const node = await AccountNode.open(clinic.network);
+  opened.push(node);
+  return { ...clinic, node, recoveryCode: newRecoveryCode(clinic.network.backend) };
+}
+
+/** The newest generation in any box that these keys open, for somebody who gets the blocks without an account. */
+async function newestGeneration({ network }: Clinic, keys: PersonKeys, patient: Uint8Array): Promise<number> {
+  const headers = { authorization: `Bearer ${network.tokenOf(keys.id)}` };
+  const thief = network.clientOver(keys, (input, init) => network.fetchOf(0)(input, { ...init, headers }));
+  await failure(thief.care.fetchKeys(patient));
+  return Math.max(
+    -1,
+    ...thief.vault.keyrings.flatMap(({ seeds }) => seeds.map(({ generation }) => generation)),
+  );
+}
+
+describe('taking over an account that a registrar made', () => {
+  it.each([3, RULES_KNOWN])(
+    'leaves the registrar’s code without access to later records, under rules %i',
+    async (rules) => {
+      const clinic = await open(rules);
+      const { network, node, alice, administrators, recoveryCode } = clinic;
+      let letter = '';
+      const registration = new PatientRegistration({
+        doctor: alice,
+        administrator: administrators[0]!,
+        clientOf: (keys) => network.client(keys),
+        keep: (patient) => (letter = patient.recoveryCode),
+      });
+      await registration.register({ resourceType: 'Patient', name: [{ family: 'Smith' }] }, 'Patient', {});
+      const before = await node.connect(byCode(letter));
+      await network.client(before.keys).signIn();
+      const patient = before.keys.id;
+      await alice.records.upload({ patient, records: readings(2) });
+      // The control: until the takeover the letter opens everything.
+      expect(await countReadable(await node.connect(byCode(letter)))).toBe(2);
+      expect(await newestGeneration(clinic, before.keys, patient)).toBe(0);
+
+      const { client: john } = await before.rotation.replaceKeys({ recoveryCode });
+      const { height: since } = network;
+      await alice.records.upload({ patient, records: readings(3, undefined, 2) });
+      const { hits } = await john.records.search({ ...everything(patient), keywords: '*' });
+      const later = hits.filter(({ height }) => height > since);
+
+      expect(later.map(({ compartment }) => compartment.generation)).toEqual([1, 1, 1]);
+      expect(await newestGeneration(clinic, before.keys, patient)).toBeLessThan(1);
+      expect(await node.opens(byCode(letter))).toBe(false);
+      expect(await countReadable(await node.connect(byCode(recoveryCode)))).toBe(5);
+    },
+  );
+
+  it('shows what the holder of the old code set up, withdraws his recovery deposit and renews the emergency deposit', async () => {
+    const { network, node, maria, alice, bob, recoveryCode } = await open();
+    const patient = maria.keys.id;
+    const allergy = { resource: utf8('{}'), category: 'emergency', month: 'all', keywords: ['allergy'] };
+    const expiresAtMs = network.timeMs + DAY_MS;
+    const share = { patient, categories: ['vital-signs'], months: [NOVEMBER], purpose: 'TREAT', expiresAtMs };
+    await maria.sharing.grant({ ...share, delegate: bob.keys.id });
+    await maria.emergencies.optIn({ patient });
+    await maria.recoveries.deposit({ passphrase: null });
+    await maria.people.move({ home: network.nodes[2]!.id });
+
+    const { client, isDepositWithdrawn } = await (
+      await node.connect(maria.keys)
+    ).rotation.replaceKeys({ recoveryCode });
+
+    expect([isDepositWithdrawn, await client.recoveries.isDeposited(patient)]).toEqual([true, false]);
+    expect(await reviewAccess(client)).toEqual({
+      doctors: [alice.keys.id],
+      guardians: [],
+      shares: [bob.keys.id],
+      devices: [],
+      hasEmergencyAccess: true,
+      movingTo: network.nodes[2]!.id,
+      mailAddress: null,
+    });
+    await client.records.upload({ patient, records: [allergy] });
+    const { emergency } = await bob.emergencies.request({
+      patient,
+      reason: EMERGENCY_REASONS[0],
+      text: 'x',
+      lifetimeMs: 3_600_000,
+    });
+    await network.client(network.administrators[1]![0], { node: 1 }).emergencies.countersign(emergency);
+    expect((await bob.emergencies.open(emergency)).records).toHaveLength(1);
+
+    // A deposit of the new root stays, and nothing is done twice.
+    await client.recoveries.deposit({ passphrase: null });
+    const { height } = network;
+    await client.rotation.resume();
+    expect(network.height).toBe(height);
+  });
+});
+
+describe('replacing keys', () => {
+  it('ends every old credential and session, and refuses the old passphrase and the old code as new ones', async () => {
+    const { node, maria, recoveryCode } = await open();
+    const old = await node.connect(maria.keys);
+    const oldCode = old.account.recoveryCode();
+    await old.account.addPassphrase(OLD);
+    await old.account.addRecoveryCode();
+    // Whoever else has the keys can fill the list.
+    for (let i = 0; i < 14; i += 1) await old.account.addPasskey({ ...passkey(`phone ${i}`), label: '' });
+    const credentials = () => [{ kind: 'passphrase', ...OLD } as const, passkey('phone 0'), byCode(oldCode)];
+    for (const way of credentials()) expect(await node.opens(way)).toBe(true);
+
+    const renamed = { ...OLD, name: 'another name' };
+    await expect(old.rotation.replaceKeys({ recoveryCode, credential: renamed })).rejects.toThrow(
+      'passphrase-used',
+    );
+    await expect(old.rotation.replaceKeys({ recoveryCode: oldCode })).rejects.toThrow('recovery-code-used');
+    const { client } = await old.rotation.replaceKeys({ recoveryCode, credential: NEW });
+
+    for (const way of credentials()) expect(await node.opens(way)).toBe(false);
+    await expect(node.connect(passkey('phone 0'))).rejects.toMatchObject({ code: 'open-failed' });
+    expect(await failure(old.people.myself())).toBe('unauthorized');
+    expect(await node.opens({ kind: 'passphrase', ...NEW })).toBe(true);
+    expect(await client.account.wraps()).toHaveLength(3);
+    await expect(client.rotation.replaceKeys({ recoveryCode: oldCode })).rejects.toThrow(
+      'recovery-code-used',
+    );
+  });
+
+  it('seals each patient’s keyring to a doctor’s new keys, and keeps open those that it cannot seal yet', async () => {
+    const clinic = await open();
+    const { network, node, maria, alice, administrators, recoveryCode } = clinic;
+    const nina = await admit(network, 'nina', 'patient');
+    await administrators[0]!.care.assign(nina.keys.id, alice.keys.id);
+    await nina.care.acceptAssignment(alice.keys.id);
+    for (const { keys } of [maria, nina])
+      await alice.records.upload({ patient: keys.id, records: readings(2) });
+    await administrators[0]!.people.suspend(nina.keys.id);
+    const steps: Progress[] = [];
+
+    const { pending } = await (
+      await node.connect(alice.keys)
+    ).rotation.replaceKeys({ recoveryCode }, { onProgress: (step) => steps.push(step) });
+
+    expect(steps.map(({ done, total }) => `${done}/${total}`)).toEqual(['0/2', '1/2', '2/2']);
+    expect(await newestGeneration(clinic, maria.keys, maria.keys.id)).toBe(1);
+    expect(await newestGeneration(clinic, alice.keys, maria.keys.id)).toBeLessThan(1);
+    expect(pending).toEqual([nina.keys.id]);
+    await administrators[0]!.people.reinstate(nina.keys.id);
+    const again = await node.connect(byCode(recoveryCode));
+    expect(await countReadable(again, nina.keys.id)).toBe(2);
+    expect((await again.rotation.resume())?.pending).toEqual([]);
+    // The keyrings no longer depend on the former roots at the node.
+    const bare = keysUnderId(
+      derivePersonKeys(network.backend, rootFromRecoveryCode(recoveryCode)),
+      alice.keys.id,
+    );
+    for (const { keys } of [maria, nina]) expect(await countReadable(network.client(bare), keys.id)).toBe(2);
+  });
+
+  it('keeps applications readable for an administrator and an applicant, through two replacements', async () => {
+    const { network, node, administrators } = await open();
+    const nina = network.client(network.person('nina'));
+    const { person } = await nina.people.register({
+      role: 'patient',
+      home: network.nodes[0]!.id,
+      profile: PROFILE,
+    });
+    await administrators[0]!.people.approve(person.id);
+    for (const reader of [administrators[0]!, nina]) {
+      await reader.signIn();
+      let client = await node.connect(reader.keys);
+      for (let i = 0; i < 2; i += 1) {
+        const recoveryCode = newRecoveryCode(network.backend);
+        await client.rotation.replaceKeys({ recoveryCode });
+        client = await node.connect(byCode(recoveryCode));
+      }
+      expect(await client.profiles.of(person)).toEqual(PROFILE);
+      const bare = network.client(
+        keysUnderId(derivePersonKeys(network.backend, client.keys.root), client.keys.id),
+      );
+      expect(await failure(bare.profiles.of(person))).toBe('record-invalid');
+    }
+  });
+
+  it('leaves a vault, the profile of a move and the code at another node working', async () => {
+    const { network, node, maria, recoveryCode } = await open();
+    const { client } = await (await node.connect(maria.keys)).rotation.replaceKeys({ recoveryCode });
+    const { keys, vault, backend } = client;
+    const sealed = await sealVault(backend, { keys, vault, passphrase: NEW.passphrase });
+    expect((await openVault(backend, { sealed, passphrase: NEW.passphrase })).keys.id).toEqual(maria.keys.id);
+
+    await client.people.move({ home: network.nodes[1]!.id, profile: PROFILE });
+    const [move] = await client.people.moving(network.nodes[1]!.id);
+    expect(await client.profiles.of(move!.patient)).toEqual(PROFILE);
+
+    const rows = new Map<string, Uint8Array>();
+    const accounts = new RecoveredAccounts(
+      { get: (_, key) => rows.get(toHex(key)), put: (_, key, value) => void rows.set(toHex(key), value) },
+      (key) => network.state.get(key),
+    );
+    accounts.committed([{ kind: 'person.rotate-keys', persons: [keys.id] }]);
+    expect(accounts.find(derivePersonKeys(backend, keys.root).id)).toEqual(maria.keys.id);
+  });
+
+  it('waits until a recovered patient has her record back', async () => {
+    const { network, node, maria, alice, administrators, recoveryCode } = await open();
+    const keys = keysUnderId(network.person('maria again'), maria.keys.id);
+    const signature = signKeyChange(
+      network.backend,
+      network.chainId,
+      keys.id,
+      keys.publicKeys,
+      keys.sign.secretKey,
+    );
+    await administrators[0]!.recoveries.start({ person: keys.id, keys: keys.publicKeys, signature });
+    network.timeMs += RECOVERY_WINDOW_MS;
+    await administrators[1]!.recoveries.finish(keys.id);
+    const recovered = await node.connect(keys);
+    await expect(recovered.rotation.replaceKeys({ recoveryCode })).rejects.toThrow('record-sealed');
+    await alice.care.giveKeys(keys.id, keys.id);
+    const { client } = await recovered.rotation.replaceKeys({ recoveryCode });
+    expect(await client.care.readers(keys.id)).toContainEqual({ id: keys.id, hasKeys: true });
+  });
+
+  it('believes no node that only says that the keys have changed', async () => {
+    const { network, node, maria, recoveryCode } = await open();
+    const old = await node.connect(maria.keys);
+    await old.account.addPasskey({ ...passkey('phone'), label: 'Phone' });
+    network.tampering.swallows = true;
+    expect(await failure(old.rotation.replaceKeys({ recoveryCode }))).not.toBe('nothing thrown');
+    expect(await node.opens(passkey('phone'))).toBe(true);
+  });
+});

@@ -1,0 +1,175 @@
+import { describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { RULES_KNOWN } from '#consensus/ledger';
+import type { PhrClient } from '#client/sdk';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import { contextOf } from '../../../bench/dashboard/worker-context.ts';
+import { everything, failure, openClinic, readings } from '../support/clinic.ts';
+import { memoryStore } from '../support/memory-report-store.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** Maria with three records that Alice has found; `start` begins a new run of a program on the same disk. */
+async function scene(rules = RULES_KNOWN) {
+  const clinic = await openClinic(rules);
+  const { network, maria, alice } = clinic;
+  const patient = maria.keys.id;
+  await maria.records.upload({ patient, records: readings(3) });
+  const reportStore = memoryStore();
+  const start = (who: PhrClient = alice): PhrClient => network.client(who.keys, { reportStore });
+  const search = { ...everything(patient), keywords: '*' };
+  const doctor = start();
+  const { hits } = await doctor.records.search(search);
+  await alice.care.fetchKeys(patient);
+  const lines = async (action: string) =>
+    (await maria.audit.whoHasSeen(patient)).lines.filter((line) => line.action === action);
+  const opened = async (): Promise<string[]> =>
+    (await lines('open')).flatMap(({ records }) => records.map(toHex)).toSorted();
+  const ids = hits.map(({ recordId }) => toHex(recordId)).toSorted();
+  return { ...clinic, patient, reportStore, start, search, doctor, hits, ids, lines, opened };
+}
+
+describe('reading somebody else’s record', () => {
+  it.each(['now', 'later', 'openings'] as const)(
+    'returns it only after its line is committed (%s)',
+    async (reports) => {
+      const { doctor, hits, ids, opened } = await scene();
+      expect(await opened()).toEqual([]);
+      await doctor.records.openAll(hits, { reports });
+      expect(await opened()).toEqual(ids);
+    },
+  );
+
+  it('commits the line before the first of several records is yielded', async () => {
+    const { doctor, hits, ids, opened } = await scene();
+    expect((await doctor.records.openEach(hits).next()).done).toBe(false);
+    expect(await opened()).toEqual(ids);
+  });
+
+  it('leaves its line while the patient is suspended', async () => {
+    const { administrators, patient, doctor, hits, ids, opened } = await scene();
+    await administrators[0]!.people.suspend(patient);
+    expect(await doctor.records.openAll(hits)).toHaveLength(3);
+    await administrators[0]!.people.reinstate(patient);
+    expect(await opened()).toEqual(ids);
+  });
+
+  it('is refused for a suspended patient under earlier rules, searches included', async () => {
+    const { administrators, patient, doctor, start, search, hits } = await scene(3);
+    await administrators[0]!.people.suspend(patient);
+    expect(await failure(doctor.records.openAll(hits, { reports: 'later' }))).toBe('person-not-active');
+    expect(await failure(doctor.records.openEach(hits).next())).toBe('person-not-active');
+    const { records } = start();
+    for (const _ of [1, 2]) expect(await failure(records.search(search))).toBe('person-not-active');
+    await administrators[0]!.people.reinstate(patient);
+    expect(await doctor.records.openAll(hits)).toHaveLength(3);
+  });
+
+  it('gets a new line when a page shows it from memory more than an hour later', async () => {
+    const { network, patient, doctor, ids, opened } = await scene();
+    const show = () =>
+      recordCalls['record.open'](contextOf(doctor), { patient: toHex(patient), record: ids[0]! });
+    await show();
+    await show();
+    expect(await opened()).toEqual([ids[0]]);
+    network.timeMs += HOUR_MS;
+    await show();
+    expect(await opened()).toEqual([ids[0], ids[0]]);
+  });
+});
+
+describe('reading without a quorum', () => {
+  it('keeps the line sealed on the device, and the next run sends it once, even after the assignment has ended', async () => {
+    const { network, maria, alice, patient, reportStore, doctor, start, hits, ids, opened } = await scene();
+    network.tampering = { isStopped: true };
+    expect(await doctor.records.openAll(hits)).toHaveLength(3);
+    expect(await failure(doctor.records.flushReports())).toBe('no-quorum');
+    const disk = [...reportStore.boxes].map(([name, box]) => name + toHex(box)).join();
+    for (const id of [...ids, toHex(patient), toHex(alice.keys.id)]) expect(disk).not.toContain(id);
+
+    network.tampering = {};
+    await maria.care.endAssignment(patient, alice.keys.id);
+    expect([await opened(), await start(maria).records.pendingReports()]).toEqual([[], 0]);
+    const { records } = start();
+    expect(await records.pendingReports()).toBe(3);
+    await Promise.all([records.flushReports(), records.flushReports()]);
+    expect([await opened(), await records.pendingReports()]).toEqual([ids, 0]);
+    expect(await failure(doctor.records.openAll(hits))).toBe('not-permitted');
+  });
+
+  it('sends a line that was stored before the doctor replaced her keys', async () => {
+    const { network, alice, reportStore, doctor, hits, ids, opened } = await scene();
+    network.tampering = { isStopped: true };
+    await doctor.records.openAll(hits);
+    network.tampering = {};
+    const { keys } = await alice.rotation.rotate(network.person('alice again'));
+    expect(await failure(network.client(keys, { reportStore }).records.flushReports())).toBe(
+      'record-invalid',
+    );
+    await network.client({ ...keys, former: [alice.keys] }, { reportStore }).records.flushReports();
+    expect(await opened()).toEqual(ids);
+  });
+
+  it('reports a covering doctor after the cover has run out, and opens nothing more for him', async () => {
+    const { network, maria, bob, patient, start, search, ids, opened } = await scene();
+    await maria.guardians.cover({ patient, doctors: [bob.keys.id], untilMs: network.timeMs + HOUR_MS });
+    const { records } = start(bob);
+    network.tampering = { isStopped: true };
+    const { hits } = await records.search(search);
+    await records.openAll(hits);
+    network.timeMs += 2 * HOUR_MS;
+    expect(await failure(records.openAll(hits))).toBe('no-quorum');
+    network.tampering = {};
+    await start(bob).records.flushReports();
+    expect(await opened()).toEqual(ids);
+  });
+
+  it('is refused without a store, with a store that fails, and for a former doctor', async () => {
+    const { network, maria, alice, patient, reportStore, doctor, search, hits } = await scene();
+    network.tampering = { isStopped: true };
+    expect(await failure(alice.records.openAll(hits))).toBe('no-quorum');
+    expect(await failure(alice.records.search(search))).toBe('no-quorum');
+    const full = { ...reportStore, put: () => Promise.reject(new Error('disk full')) };
+    const { records } = network.client(alice.keys, { reportStore: full, vault: alice.vault });
+    expect(await failure(records.openAll(hits))).toBe('no-quorum');
+    network.tampering = {};
+    await maria.care.endAssignment(patient, alice.keys.id);
+    network.tampering = { isStopped: true };
+    expect(await failure(doctor.records.openAll(hits))).toBe('no-quorum');
+    expect(reportStore.boxes.size).toBe(0);
+    expect(await maria.records.openAll(hits)).toHaveLength(3);
+  });
+
+  it('is refused under earlier rules, which might never take the line', async () => {
+    const { network, patient, doctor, hits } = await scene(3);
+    const late = { patient, records: [], action: 'open' as const, accessedAtMs: network.timeMs };
+    expect(await failure(doctor.submit('access.report', late))).toBe('rules-not-in-force');
+    network.tampering = { isStopped: true };
+    expect(await failure(doctor.records.openAll(hits))).toBe('no-quorum');
+  });
+
+  it('keeps a line that is refused or does not open, and sends the others', async () => {
+    const { network, administrators, patient, reportStore, doctor, lines } = await scene(3);
+    await administrators[0]!.people.suspend(patient);
+    expect(await failure(doctor.records.printed(patient, []))).toBe('person-not-active');
+    expect(await doctor.records.pendingReports()).toBe(1);
+    network.tampering = { isStopped: true };
+    await doctor.records.printed(patient, []);
+    const [damaged] = reportStore.boxes.values();
+    damaged?.fill(0);
+    network.tampering = {};
+    await administrators[0]!.people.reinstate(patient);
+    expect(await failure(doctor.records.flushReports())).toBe('record-invalid');
+    expect([(await lines('print')).length, await doctor.records.pendingReports()]).toEqual([1, 1]);
+  });
+
+  it('gives up a line only when its patient is erased', async () => {
+    const { network, maria, patient, doctor, hits } = await scene();
+    network.tampering = { isStopped: true };
+    await doctor.records.openAll(hits);
+    network.tampering = {};
+    await maria.erasure.erasePerson(patient);
+    await doctor.records.flushReports();
+    expect(await doctor.records.pendingReports()).toBe(0);
+  });
+});

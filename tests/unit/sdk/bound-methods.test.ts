@@ -1,0 +1,22 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { openClinic } from './support/clinic.ts';
+import type { Clinic } from './support/clinic.ts';
+
+describe('the methods of a client’s parts', () => {
+  let clinic: Clinic;
+  beforeAll(async () => {
+    clinic = await openClinic();
+  });
+
+  it('work when they are detached, inherited ones too', async () => {
+    const { myself } = clinic.maria.people;
+    const { block } = clinic.maria.chain;
+    expect((await myself())?.role).toBe('patient');
+    expect((await block(1)).header.height).toBe(1);
+  });
+
+  it('reject a bad argument instead of throwing', async () => {
+    const uploading = clinic.maria.records.upload(undefined as never);
+    await expect(uploading).rejects.toThrow(TypeError);
+  });
+});

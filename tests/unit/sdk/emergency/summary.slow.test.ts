@@ -1,0 +1,261 @@
+import { describe, expect, it } from 'vitest';
+import { toHex, utf8 } from '#crypto';
+import type { DelegateCompartment } from '#crypto';
+import { RULES_KNOWN } from '#consensus/ledger';
+import { deviceAnswer } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { allergy, prepared } from '../../dashboard-app/worker/helpers.ts';
+import { callerOf, routerOf } from '../../fhir/router-fixture.ts';
+import { admit, failure, MONTHS, NOVEMBER, openClinic, readings, textsOf } from '../support/clinic.ts';
+import { anchoredSince, found, keysKept, opened } from '../support/key-snapshots.ts';
+
+const HOUR_MS = 3_600_000;
+/** An upload that leaves the summary alone, as an older client's or one that crashes does. */
+const WITHOUT_SUMMARY = { summary: 'later' } as const;
+
+/** Maria has a latex allergy and emergency access turned on. Alice is her doctor; Bob works in another hospital's emergency room. */
+async function scene(init: { rules?: number; threshold?: number } = {}) {
+  const { rules = RULES_KNOWN, ...chosen } = init;
+  const clinic = await openClinic(rules);
+  const { network, maria, bob } = clinic;
+  const patient = maria.keys.id;
+  const countersigner = network.client(network.administrators[1]![0], { node: 1 });
+  const enter = (by: PhrClient, name: string, options = {}) =>
+    by.records.upload({ patient, records: [prepared(allergy(name))] }, options);
+  const request = async () => {
+    const asked = { patient, reason: 'ETREAT', text: 'unconscious', lifetimeMs: HOUR_MS } as const;
+    return (await bob.emergencies.request(asked)).emergency;
+  };
+  const begin = async () => {
+    const emergency = await request();
+    await countersigner.emergencies.countersign(emergency);
+    return emergency;
+  };
+  const read = async (emergency: Uint8Array) => {
+    const { records, complete, summary } = await bob.emergencies.open(emergency);
+    const text = textsOf(records).join();
+    const allergies = ['Latex', 'Penicillin', 'Peanut'].filter((name) => text.includes(name));
+    return { allergies, complete, summary };
+  };
+  /** One emergency from request to end. */
+  const inEmergency = async () => {
+    const emergency = await begin();
+    const result = await read(emergency);
+    await bob.emergencies.end(emergency);
+    return result;
+  };
+  const pass = (ms: number) => {
+    network.timeMs += ms;
+    network.commit([]);
+  };
+  /** A share that Maria gave runs out. */
+  const endShare = async () => {
+    const terms = { categories: ['laboratory'], months: [NOVEMBER], purpose: 'TREAT' };
+    await maria.sharing.grant({
+      patient,
+      delegate: bob.keys.id,
+      ...terms,
+      expiresAtMs: network.timeMs + HOUR_MS,
+    });
+    pass(2 * HOUR_MS);
+  };
+  await enter(maria, 'Latex');
+  await maria.emergencies.optIn({ patient, ...chosen });
+  return { ...clinic, patient, countersigner, enter, request, begin, read, inEmergency, pass, endShare };
+}
+
+const CURRENT = { allergies: ['Latex', 'Penicillin'], complete: true, summary: 'current' };
+const BEHIND = { allergies: ['Latex'], complete: false, summary: 'behind' };
+
+describe('the emergency summary', () => {
+  it('has an allergy entered after a share ended, without the patient signing in', async () => {
+    const { alice, patient, enter, endShare, inEmergency } = await scene({ threshold: 4 });
+    await endShare();
+    await enter(alice, 'Penicillin');
+    expect(await alice.emergencies.deposit(patient)).toMatchObject({ issuer: alice.keys.id, threshold: 4 });
+    expect(await inEmergency()).toEqual(CURRENT);
+  });
+
+  it('has an allergy sent to a doctor’s FHIR server after a share ended', async () => {
+    const { alice, patient, endShare, inEmergency } = await scene();
+    await endShare();
+    const body = { ...allergy('Penicillin'), patient: { reference: `Patient/${toHex(patient)}` } };
+    expect(await callerOf(routerOf(alice))('POST', 'AllergyIntolerance', { body })).toMatchObject({
+      status: 201,
+    });
+    expect(await inEmergency()).toEqual(CURRENT);
+  });
+
+  it('has an allergy whichever keywords its writer gave it', async () => {
+    const { alice, patient, inEmergency } = await scene();
+    await alice.records.upload({
+      patient,
+      records: [{ ...prepared(allergy('Penicillin')), keywords: ['new'] }],
+    });
+    expect(await inEmergency()).toEqual(CURRENT);
+  });
+
+  it('has what two people enter at the same time', async () => {
+    const { alice, maria, enter, endShare, inEmergency } = await scene();
+    await endShare();
+    await Promise.all([enter(alice, 'Penicillin'), enter(maria, 'Peanut')]);
+    expect(await inEmergency()).toEqual({ ...CURRENT, allergies: ['Latex', 'Penicillin', 'Peanut'] });
+  });
+
+  it('stays current after an unrelated result, for which the doctor opens nothing', async () => {
+    const { alice, maria, patient } = await scene();
+    const lines = async () => (await maria.audit.whoHasSeen(patient)).lines.length;
+    const before = await lines();
+    await alice.records.upload({ patient, records: readings(2) });
+    expect(await maria.emergencies.summaryStatus(patient)).toBe('current');
+    expect(await lines()).toBe(before);
+  });
+
+  it('drops an allergy that the patient erases', async () => {
+    const { maria, patient, enter, inEmergency } = await scene();
+    const [peanut] = await enter(maria, 'Peanut');
+    await maria.erasure.erase(patient, [peanut!.recordId], WITHOUT_SUMMARY);
+    expect(await maria.emergencies.summaryStatus(patient)).toBe('behind');
+    const [penicillin] = await enter(maria, 'Penicillin');
+    await maria.erasure.erase(patient, [penicillin!.recordId]);
+    expect(await inEmergency()).toEqual({ ...CURRENT, allergies: ['Latex'] });
+  });
+
+  it.each(['record.anchor', 'emergency.share', 'emergency.confirm'])(
+    'is repaired by the next writer after a client failed at %s',
+    async (kind) => {
+      const { network, alice, patient, enter, endShare, inEmergency } = await scene();
+      await enter(alice, 'Penicillin');
+      await endShare();
+      const wire = network.fetchOf(0);
+      let failures = 0;
+      const failing: typeof fetch = async (input, init) => {
+        const { transaction = '' } = JSON.parse(typeof init?.body === 'string' ? init.body : '{}') as {
+          transaction?: string;
+        };
+        if (!Buffer.from(transaction, 'base64url').includes(kind)) return await wire(input, init);
+        failures += 1;
+        throw new TypeError('fetch failed');
+      };
+      await network.clientOver(alice.keys, failing, 0).care.renewKeys(patient);
+      expect(failures).toBeGreaterThan(0);
+      await network.client(alice.keys).records.upload({ patient, records: readings(1) });
+      expect(await inEmergency()).toEqual(CURRENT);
+    },
+  );
+});
+
+describe('an emergency says that the summary is not complete', () => {
+  it('after a writer left the summary alone, until the next one writes', async () => {
+    const { alice, patient, enter, begin, read } = await scene();
+    await enter(alice, 'Penicillin', WITHOUT_SUMMARY);
+    const emergency = await begin();
+    expect(await read(emergency)).toEqual(BEHIND);
+    await alice.records.upload({ patient, records: readings(1) });
+    expect(await read(emergency)).toEqual(CURRENT);
+  });
+
+  it('when a new generation began while it was open, and it stays readable', async () => {
+    const { alice, patient, enter, begin, read, pass, inEmergency } = await scene();
+    const emergency = await begin();
+    await alice.care.startGeneration(patient);
+    await enter(alice, 'Penicillin');
+    expect(await read(emergency)).toEqual(BEHIND);
+    pass(HOUR_MS);
+    await alice.care.renewKeys(patient);
+    expect(await inEmergency()).toEqual(CURRENT);
+  });
+
+  it('when a device has written since', async () => {
+    const { network, maria, patient, inEmergency } = await scene();
+    const keys = network.person('watch');
+    const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
+    await maria.care.enrolDevice({ ...answer, categories: ['vital-signs'], months: [NOVEMBER] });
+    await network.client(keys).records.upload({ patient, records: readings(1) });
+    expect(await inEmergency()).toEqual({ ...BEHIND, summary: 'devices' });
+  });
+
+  it('when an allergy is not FHIR, so that no summary can show it', async () => {
+    const { alice, patient, inEmergency } = await scene();
+    const note = { resource: utf8('Penicillin'), mediaType: 'text/plain', keywords: ['note'] };
+    await alice.records.upload({ patient, records: [{ ...note, category: 'allergy', month: 'all' }] });
+    expect(await inEmergency()).toEqual(BEHIND);
+  });
+
+  it('when keywords narrow the search', async () => {
+    const { bob, begin } = await scene();
+    const opening = await bob.emergencies.open(await begin(), { keywords: 'latex' });
+    expect(opening).toMatchObject({ records: [], complete: false });
+  });
+
+  it('under rules version 3, where only the patient can renew the deposit', async () => {
+    const { alice, maria, patient, enter, endShare, inEmergency } = await scene({ rules: 3 });
+    await endShare();
+    await enter(alice, 'Penicillin');
+    expect(await inEmergency()).toEqual(BEHIND);
+    await maria.care.renewKeys(patient);
+    expect(await inEmergency()).toEqual({ ...CURRENT, complete: false, summary: 'unknown' });
+  });
+});
+
+describe('a renewed deposit', () => {
+  it('gives nothing new to a doctor who left or to the doctor of an earlier emergency, also together', async () => {
+    const { network, maria, alice, bob, administrators, patient, enter, begin, inEmergency } = await scene();
+    const dana = await admit(network, 'dana', 'doctor');
+    await administrators[0]!.care.assign(patient, dana.keys.id);
+    await maria.care.acceptAssignment(dana.keys.id);
+    await dana.care.renewKeys(patient);
+    // Her keys include everything that an emergency releases: the index and body keys of the emergency compartment.
+    const kept = keysKept(dana, MONTHS);
+    const released: DelegateCompartment[] = kept.filter(({ name }) => name.category === 'emergency');
+    const emergency = await begin();
+    await bob.emergencies.open(emergency);
+    let { height } = network;
+    await enter(alice, 'Peanut');
+    expect(found(released, anchoredSince(network, height))).toHaveLength(1);
+    expect(await opened(network, kept, anchoredSince(network, height))).toHaveLength(2);
+
+    await bob.emergencies.end(emergency);
+    ({ height } = network);
+    await enter(alice, 'Penicillin');
+    expect(found(released, anchoredSince(network, height))).toEqual([]);
+    expect(await failure(bob.emergencies.open(emergency))).toBe('not-enough-conversions');
+
+    await dana.care.renewKeys(patient);
+    kept.push(...keysKept(dana, MONTHS));
+    await administrators[0]!.care.endAssignment(patient, dana.keys.id);
+    ({ height } = network);
+    await enter(alice, 'Iodine');
+    const later = anchoredSince(network, height);
+    expect(later.length).toBeGreaterThan(1);
+    expect([...found(kept, later), ...(await opened(network, kept, later))]).toEqual([]);
+    expect(await failure(dana.emergencies.optIn({ patient }))).toBe('not-permitted');
+    expect(await inEmergency()).toMatchObject({
+      allergies: ['Latex', 'Penicillin', 'Peanut'],
+      complete: true,
+    });
+  });
+
+  it('is never made for a patient who turned emergency access off', async () => {
+    const { maria, alice, patient, enter, endShare } = await scene();
+    await maria.emergencies.unshare(patient);
+    await endShare();
+    await enter(alice, 'Penicillin');
+    await alice.emergencies.refresh(patient);
+    expect(await failure(alice.emergencies.optIn({ patient }))).toBe('sharing-off');
+    expect(await alice.emergencies.summaryStatus(patient)).toBe('off');
+  });
+
+  it('is not held up by requests that nobody countersigns, and the last of them opens it', async () => {
+    const { alice, patient, countersigner, enter, request, read, pass } = await scene();
+    await request();
+    await alice.care.startGeneration(patient);
+    await enter(alice, 'Penicillin');
+    expect(await alice.emergencies.summaryStatus(patient)).toBe('behind');
+    pass(HOUR_MS);
+    const waiting = await request();
+    await alice.care.renewKeys(patient);
+    await countersigner.emergencies.countersign(waiting);
+    expect(await read(waiting)).toEqual(CURRENT);
+  });
+});

@@ -1,0 +1,83 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { ChainReplay } from '#client/sdk';
+import type { EventRange, LedgerLine, ReplayedEvent } from '#client/sdk';
+import { admit, failure, openClinic } from '../support/clinic.ts';
+import type { Clinic } from '../support/clinic.ts';
+
+/** More blocks with events than a stretch has; and in all more than the newest that the directory names at once. */
+const BUSY_BLOCKS = 2_200;
+
+let clinic: Clinic;
+/** Newest first. */
+let all: ReplayedEvent[];
+
+const namesOf = (events: readonly LedgerLine[]): string[] =>
+  events.map(({ height, transaction }) => `${height} ${toHex(transaction)}`);
+
+async function stretchesOf(range: EventRange): Promise<LedgerLine[][]> {
+  const stretches: LedgerLine[][] = [];
+  for (let before: number | undefined = Number.POSITIVE_INFINITY; before !== undefined;) {
+    const { entries, next, total } = await clinic.alice.chain.eventsIn({ ...range, before });
+    expect(total).toBe(all.length);
+    stretches.push([...entries]);
+    before = next?.before;
+  }
+  return stretches;
+}
+
+beforeAll(async () => {
+  clinic = await openClinic();
+  const { network, alice, maria } = clinic;
+  const olga = await admit(network, 'olga', 'patient');
+  for (let i = 0; i < BUSY_BLOCKS; i += 1) {
+    const [who, patient] = i % 500 === 0 ? [alice, maria] : [olga, olga];
+    await who.submit('access.report', { patient: patient.keys.id, records: [], action: 'search' });
+    if (i % 100 === 0) network.commit([]);
+  }
+  const replay = new ChainReplay(alice);
+  await replay.catchUp();
+  all = replay.events.toReversed();
+});
+
+describe('events by stretches', () => {
+  it('are those of the whole ledger executed anew, each once', async () => {
+    const stretches = await stretchesOf({});
+    expect(stretches.length).toBeGreaterThan(2);
+    expect(namesOf(stretches.flat())).toEqual(namesOf(all));
+  });
+
+  it.each([3, 1_000, BUSY_BLOCKS - 20])(
+    'of a time %i events ago are found with few requests',
+    async (ago) => {
+      const [fromMs, toMs] = [all[ago + 5]!.timeMs, all[ago]!.timeMs];
+      clinic.network.requests.length = 0;
+      expect((await stretchesOf({ fromMs, toMs })).map(namesOf)).toEqual([
+        namesOf(all.slice(ago + 1, ago + 6)),
+      ]);
+      expect(clinic.network.requests.length).toBeLessThan(60);
+    },
+  );
+
+  it.each([Number.POSITIVE_INFINITY, 1_000])('of a patient come in one, however far apart', async (count) => {
+    const patient = clinic.maria.keys.id;
+    const toMs = all.slice(-count)[0]!.timeMs + 1;
+    const hers = all.filter(
+      (event) =>
+        toHex(event.patient ?? event.sender) === toHex(patient) &&
+        event.kind !== 'record.anchor' &&
+        event.timeMs < toMs,
+    );
+    expect(hers.length).toBeGreaterThan(3);
+    expect((await stretchesOf({ patient, toMs })).map(namesOf)).toEqual([namesOf(hers)]);
+  });
+
+  it('are refused when a node shows another block', async () => {
+    clinic.network.tampering.ledger = ({ block, certificate }) => ({
+      block: block.map((byte, i) => (i === block.length - 5 ? byte ^ 1 : byte)),
+      certificate,
+    });
+    expect(await failure(clinic.alice.chain.eventsIn({}))).toBe('proof-invalid');
+    clinic.network.tampering = {};
+  });
+});

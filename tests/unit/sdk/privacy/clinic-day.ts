@@ -1,0 +1,91 @@
+import { utf8 } from '#crypto';
+import { CATEGORIES } from '#client/clinical';
+import type { PhrClient, SearchResult, UploadRecord } from '#client/sdk';
+import { admit, NOVEMBER, openClinic } from '../support/clinic.ts';
+import type { Clinic } from '../support/clinic.ts';
+import { traitsOf, watched } from './distinguisher.ts';
+import type { Seen } from './distinguisher.ts';
+
+export const HIV = 'snomed:86406008';
+export const DIABETES = 'snomed:44054006';
+const YEAR_MS = 365 * 24 * 3_600_000;
+
+/** A record of one length whatever it is about. */
+export const about = (
+  word: string,
+  category = 'condition',
+  month = NOVEMBER,
+  length = 200,
+): UploadRecord => ({
+  resource: utf8(`{"resourceType":"Basic","code":"${word.padEnd(length)}"}`),
+  category,
+  month,
+  keywords: [word],
+});
+
+export interface DayOptions {
+  readonly matching?: 'device' | 'questions';
+  /** Whether who searches opens what was found, which the documents say a node sees. */
+  readonly opens?: boolean;
+  readonly isTimed?: boolean;
+  /** How much longer than others this word takes: a leak that a client of ours does not have. */
+  readonly slowerMs?: number;
+}
+
+/** A clinic whose people all use one node: a doctor with two patients, one of whom shares with a doctor elsewhere. */
+export class ClinicDays {
+  readonly clinic: Clinic;
+  readonly #other: PhrClient;
+  readonly #grant: Uint8Array;
+
+  private constructor(clinic: Clinic, other: PhrClient, grant: Uint8Array) {
+    this.clinic = clinic;
+    this.#other = other;
+    this.#grant = grant;
+  }
+
+  static async open(): Promise<ClinicDays> {
+    const clinic = await openClinic();
+    const { network, maria, alice, bob, administrators } = clinic;
+    const other = await admit(network, 'noah', 'patient');
+    await administrators[0]?.care.assign(other.keys.id, alice.keys.id);
+    await other.care.acceptAssignment(alice.keys.id);
+    for (const { records, keys } of [maria, other])
+      await records.upload({
+        patient: keys.id,
+        records: [HIV, DIABETES, HIV, DIABETES].map((word) => about(word)),
+      });
+    const { grant } = await maria.sharing.grant({
+      patient: maria.keys.id,
+      delegate: bob.keys.id,
+      categories: ['condition'],
+      months: [NOVEMBER],
+      expiresAtMs: network.timeMs + YEAR_MS,
+      purpose: 'TREAT',
+    });
+    return new ClinicDays(clinic, other, grant);
+  }
+
+  /** Everybody signs in, looks at what is new, and searches for this word: all that the node can tell the day by. */
+  async searching(
+    word: string,
+    { matching = 'device', opens = false, isTimed = false, slowerMs = 0 }: DayOptions = {},
+  ): Promise<string[]> {
+    const { network, maria, alice, bob } = this.clinic;
+    const seen: Seen[] = [];
+    const signIn = ({ keys }: PhrClient): PhrClient => watched(network, keys, { matching }, seen).client;
+    const all = { categories: CATEGORIES, months: [NOVEMBER] };
+    const found: SearchResult[] = [];
+    const doctor = signIn(alice);
+    for (const { keys } of [maria, this.#other]) {
+      await doctor.records.search({ patient: keys.id, ...all, keywords: '*' });
+      found.push(await doctor.records.search({ patient: keys.id, ...all, keywords: word }));
+      if (slowerMs > 0) await new Promise((resolve) => void setTimeout(resolve, slowerMs));
+    }
+    if (opens) await doctor.records.openAll(found.flatMap(({ hits }) => hits));
+    found.push(await signIn(maria).records.search({ patient: maria.keys.id, ...all, keywords: word }));
+    found.push(await signIn(bob).sharing.search({ grant: this.#grant, keywords: word }));
+    if (found.some(({ hits }) => hits.length !== 2)) throw new Error('not everything was found');
+    return traitsOf(seen, { isTimed });
+  }
+}

@@ -1,0 +1,132 @@
+import type { PersonKeys } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import type { FakeNetwork } from '../support/fake-network.ts';
+import { urlOf } from '../support/fake-responses.ts';
+
+/** A question and its answer, as the node sees them that answers. */
+export interface Seen {
+  readonly path: string;
+  readonly question: string;
+  readonly answerBytes: number;
+  readonly atMs: number;
+}
+
+/** What a node sees of somebody's client, sign-in included, in its order. */
+export function watched(
+  network: FakeNetwork,
+  keys: PersonKeys,
+  options: { readonly matching?: 'device' | 'questions' } = {},
+  seen: Seen[] = [],
+): { readonly client: PhrClient; readonly seen: Seen[] } {
+  const inner = network.fetchOf();
+  const wire: typeof fetch = async (input, init) => {
+    const atMs = performance.now();
+    const { body } = init ?? {};
+    const question =
+      typeof body === 'string' ? body : Buffer.from((body ?? '') as Uint8Array).toString('hex');
+    const answer = await inner(input, init);
+    const bytes = answer.status === 204 ? null : await answer.arrayBuffer();
+    const path = `${init?.method ?? 'GET'} ${new URL(urlOf(input)).pathname}`;
+    seen.push({ path, question, answerBytes: bytes?.byteLength ?? 0, atMs });
+    return new Response(bytes, { status: answer.status, headers: answer.headers });
+  };
+  return { client: network.clientOver(keys, wire, 0, options), seen };
+}
+
+/** Long enough to be no number or word: an id, a key, a link. */
+const NAMES = /[\w-]{16,}/g;
+
+/**
+ * All by which one view can differ from another: how many requests, which, in what order, their sizes, whatever they name,
+ * and on request the time between them.
+ */
+export function traitsOf(seen: readonly Seen[], { isTimed = false } = {}): string[] {
+  const traits = seen.flatMap(({ path, question, answerBytes, atMs }, i) => [
+    `${i} ${path}`,
+    `${i} asks ${question.length}`,
+    `${i} gets ${answerBytes}`,
+    `${i} says ${question}`,
+    path,
+    ...(question.match(NAMES) ?? []),
+    ...(isTimed ? [`${i} after ${Math.round(2 * Math.log2(atMs - (seen[i - 1]?.atMs ?? atMs) + 0.1))}`] : []),
+  ]);
+  return [`${seen.length} requests`, ...new Set(traits)];
+}
+
+/** Whether a trait is the time between two requests. */
+export const isTime = (trait: string): boolean => /^\d+ after /.test(trait);
+
+export interface Trial {
+  /** Which of two things happened. */
+  readonly secret: boolean;
+  readonly traits: readonly string[];
+}
+
+/** How often a trait was seen with either secret. */
+type Counts = Map<string, readonly [number, number]>;
+
+/** Differences below this many standard deviations are taken for chance. */
+const DEVIATIONS = 2;
+
+/**
+ * How often the secret is guessed by somebody who was told that of all other pairs of trials and knows the client's code: 0.5
+ * is chance, 1 is always. He looks for traits that come more often with one secret than with the other, and weighs each by
+ * how much (naive Bayes).
+ */
+export function guessedRight(trials: readonly Trial[]): number {
+  const counts: Counts = new Map();
+  const count = ({ secret, traits }: Trial, by: 1 | -1): void => {
+    for (const trait of traits) {
+      const [without, having] = counts.get(trait) ?? [0, 0];
+      counts.set(trait, secret ? [without, having + by] : [without + by, having]);
+    }
+  };
+  for (const trial of trials) count(trial, 1);
+  let right = 0;
+  for (let i = 0; i < trials.length; i += 2) {
+    const pair = trials.slice(i, i + 2);
+    for (const trial of pair) count(trial, -1);
+    const telling = tellingOf(counts, trials.length / 2 - 1);
+    for (const { secret, traits } of pair) {
+      const weight = weightOf(telling, new Set(traits));
+      right += weight === 0 ? 0.5 : Number(weight > 0 === secret);
+    }
+    for (const trial of pair) count(trial, 1);
+  }
+  return right / trials.length;
+}
+
+/** What it says for the secret that a trait is there, and that it is not. */
+type Telling = Map<string, readonly [there: number, missing: number]>;
+
+function tellingOf(counts: Counts, pairs: number): Telling {
+  const telling: Telling = new Map();
+  for (const [trait, [without, having]] of counts) {
+    if (Math.abs(having - without) <= DEVIATIONS * Math.sqrt(having + without)) continue;
+    const there = Math.log((having + 1) / (without + 1));
+    telling.set(trait, [there, Math.log((pairs - having + 1) / (pairs - without + 1))]);
+  }
+  return telling;
+}
+
+const weightOf = (telling: Telling, traits: ReadonlySet<string>): number =>
+  [...telling].reduce((sum, [trait, [there, missing]]) => sum + (traits.has(trait) ? there : missing), 0);
+
+/** As far as chance alone gets in so many trials: three standard deviations. */
+export const chanceIn = (trials: number): number => 0.5 + 1.5 / Math.sqrt(trials);
+
+/** Runs both cases in pairs, in an order that a seed gives. */
+export async function trialsOf(
+  count: number,
+  run: (secret: boolean, trial: number) => Promise<readonly string[]>,
+): Promise<Trial[]> {
+  const trials: Trial[] = [];
+  let state = 7;
+  for (let i = 0; i < count; i += 2) {
+    state = (Math.imul(state, 1_103_515_245) + 12_345) & 0x7fffffff;
+    const first = state > 0x40000000;
+    for (const [k, secret] of [first, !first].entries())
+      trials.push({ secret, traits: await run(secret, i + k) });
+  }
+  return trials;
+}

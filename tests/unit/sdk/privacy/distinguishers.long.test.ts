@@ -1,0 +1,287 @@
+import { describe, expect, it } from 'vitest';
+import { derivePersonKeys, keywordKey, laneIndexKey, searchTag, SHORT_TAG_BYTES, toHex } from '#crypto';
+import { readRunningGrant, readWriters, stateKeys } from '#consensus/ledger';
+import { deviceAnswer } from '#client/sdk';
+import type { PhrClient, UploadRecord } from '#client/sdk';
+import { admit, NOVEMBER, openClinic } from '../support/clinic.ts';
+import type { Clinic } from '../support/clinic.ts';
+import { about, ClinicDays, DIABETES, HIV } from './clinic-day.ts';
+import { chanceIn, guessedRight, traitsOf, trialsOf, watched } from './distinguisher.ts';
+import type { Seen } from './distinguisher.ts';
+import { anchoredSince, keysKept } from '../support/key-snapshots.ts';
+
+/** Few, for every run of the tests; `tests/bench/client/search-distinguisher.ts` has a thousand. */
+const TRIALS = 24;
+/** For the controls, which are guessed nearly always. */
+const FEW = 12;
+const WORDS = [HIV, DIABETES, 'snomed:35489007', 'pregnancy'];
+/** Of a word in a lane that somebody who has its key tries. */
+const PLACES = 32;
+const DAY_MS = 24 * 3_600_000;
+
+describe('a node that sees every request of a clinic’s day', () => {
+  it('guesses by chance which diagnosis was searched for: always when what was found is opened, or asked for', async () => {
+    const days = await ClinicDays.open();
+    const guessed = async (trials: number, options = {}): Promise<number> =>
+      guessedRight(await trialsOf(trials, (secret) => days.searching(secret ? HIV : DIABETES, options)));
+    expect(await guessed(TRIALS)).toBeLessThan(chanceIn(TRIALS));
+    // The controls, which the documents name: opening shows records, and questions recognise a search.
+    expect(await guessed(FEW, { opens: true })).toBeGreaterThan(chanceIn(FEW));
+    expect(await guessed(FEW, { matching: 'questions' })).toBeGreaterThan(chanceIn(FEW));
+  });
+});
+
+/** What the places of words in some lanes are called, in records and in questions, for who has the keys of the lanes. */
+type Dictionary = ReadonlyMap<string, string>;
+
+function dictionaryOf(
+  { maria }: Clinic,
+  lanes: readonly { readonly writer: Uint8Array; readonly key: Uint8Array }[],
+): Dictionary {
+  const names = new Map<string, string>();
+  for (const { writer, key } of lanes)
+    for (const word of WORDS) {
+      const wordKey = keywordKey(key, word);
+      for (let n = 0; n < PLACES; n++) {
+        const tag = searchTag(wordKey, n);
+        for (const shown of [
+          tag,
+          tag.subarray(0, SHORT_TAG_BYTES),
+          stateKeys.index(maria.keys.id, writer, tag),
+        ])
+          names.set(toHex(shown), word);
+      }
+    }
+  return names;
+}
+
+const wordsIn = (dictionary: Dictionary, text: string): string[] => [
+  ...new Set((text.match(/[0-9a-f]{16,}/g) ?? []).flatMap((name) => dictionary.get(name) ?? [])),
+];
+
+/** With the index keys of compartments every writer's lane in them can be read. */
+const withKeysOf = (clinic: Clinic, compartments: readonly { readonly ix: Uint8Array }[]): Dictionary =>
+  dictionaryOf(
+    clinic,
+    readWriters((key) => clinic.network.state.get(key), clinic.maria.keys.id).flatMap((writer) =>
+      compartments.map(({ ix }) => ({ writer, key: laneIndexKey(ix, writer) })),
+    ),
+  );
+
+/** What Alice has while she is in charge. */
+async function ofDoctor(clinic: Clinic): Promise<Dictionary> {
+  await clinic.alice.care.fetchKeys(clinic.maria.keys.id);
+  const held = keysKept(clinic.alice, [NOVEMBER]);
+  return withKeysOf(
+    clinic,
+    held.filter(({ name }) => name.category === 'condition'),
+  );
+}
+
+/** What Bob has with a grant of a day. */
+async function ofDelegate(clinic: Clinic): Promise<Dictionary> {
+  const { network, maria, bob } = clinic;
+  const { grant } = await maria.sharing.grant({
+    patient: maria.keys.id,
+    delegate: bob.keys.id,
+    categories: ['condition'],
+    months: [NOVEMBER],
+    expiresAtMs: network.timeMs + DAY_MS,
+    purpose: 'TREAT',
+  });
+  const { terms } = await bob.sharing.open(grant);
+  return withKeysOf(
+    clinic,
+    terms.compartments.map(({ compartment }) => compartment),
+  );
+}
+
+/** What a watch of Maria's has. */
+async function ofWatch(clinic: Clinic): Promise<{ watch: PhrClient; dictionary: Dictionary }> {
+  const { network, maria } = clinic;
+  const patient = maria.keys.id;
+  const keys = derivePersonKeys(network.backend, new Uint8Array(32).fill(99));
+  const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
+  await maria.care.enrolDevice({ ...answer, categories: ['condition'], months: [NOVEMBER] });
+  const watch = network.client(keys);
+  await watch.records.upload({ patient, records: [about(HIV)] });
+  const kits = watch.vault.keyrings.flatMap((keyring) => keyring.kits);
+  const lanes = kits.map(({ ixLane }) => ({ writer: keys.id, key: ixLane }));
+  return { watch, dictionary: dictionaryOf(clinic, lanes) };
+}
+
+/** The tags of what somebody writes, as every node has them. */
+async function tagsOf({ network, maria }: Clinic, writer: PhrClient, record: UploadRecord): Promise<string> {
+  const height = network.height;
+  await writer.records.upload({ patient: maria.keys.id, records: [record] });
+  return anchoredSince(network, height)
+    .flatMap((one) => one.record.tags.map(toHex))
+    .join();
+}
+
+describe('what a new record is about', () => {
+  const NOTHING: Dictionary = new Map();
+
+  /** Maria writes one of two records that differ in word, category and month. */
+  const guessed = async (
+    clinic: Clinic,
+    trials: number,
+    { dictionary = NOTHING, length = 200 } = {},
+  ): Promise<number> =>
+    guessedRight(
+      await trialsOf(trials, async (secret) => {
+        const { client, seen } = watched(clinic.network, clinic.maria.keys);
+        const record = secret ? about(HIV) : about(DIABETES, 'medication', '2026-10', length);
+        const tags = await tagsOf(clinic, client, record);
+        return [...traitsOf(seen), `reads ${wordsIn(dictionary, tags).join()}`];
+      }),
+    );
+
+  it('is guessed by chance by the node that takes it; its order of magnitude shows', async () => {
+    const clinic = await openClinic();
+    expect(await guessed(clinic, TRIALS, { length: 260 })).toBeLessThan(chanceIn(TRIALS));
+    expect(await guessed(clinic, FEW, { length: 20_000 })).toBeGreaterThan(chanceIn(FEW));
+  });
+
+  it.each([
+    {
+      who: 'a doctor whom the hospital sent away',
+      having: ofDoctor,
+      end: ({ administrators, maria, alice }: Clinic) =>
+        administrators[0]?.care.endAssignment(maria.keys.id, alice.keys.id),
+    },
+    {
+      who: 'a delegate whose grant ran out',
+      having: ofDelegate,
+      end: ({ network }: Clinic) => void (network.timeMs += 2 * DAY_MS),
+    },
+  ])('is guessed by chance by the node together with $who, and always before that', async (accomplice) => {
+    const clinic = await openClinic();
+    const records = [about(HIV), about(DIABETES, 'medication', '2026-10')];
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records });
+    const dictionary = await accomplice.having(clinic);
+    expect(await guessed(clinic, FEW, { dictionary })).toBeGreaterThan(chanceIn(FEW));
+    await accomplice.end(clinic);
+    expect(await guessed(clinic, TRIALS, { dictionary })).toBeLessThan(chanceIn(TRIALS));
+  });
+
+  it('is not read by the node together with a watch, which knows the words that it wrote itself', async () => {
+    const clinic = await openClinic();
+    const { watch, dictionary } = await ofWatch(clinic);
+    expect(wordsIn(dictionary, await tagsOf(clinic, clinic.maria, about(HIV)))).toEqual([]);
+    expect(wordsIn(dictionary, await tagsOf(clinic, watch, about(HIV)))).toEqual([HIV]);
+  });
+});
+
+describe('a search', () => {
+  /** All that a node is asked when Maria searches for one word. */
+  const search = async ({ network, maria }: Clinic, matching: 'device' | 'questions'): Promise<string> => {
+    const { client, seen } = watched(network, maria.keys, { matching });
+    const where = { patient: maria.keys.id, categories: ['condition'], months: [NOVEMBER] };
+    expect((await client.records.search({ ...where, keywords: HIV })).hits.length).toBeGreaterThan(0);
+    return seen.map(({ question }: Seen) => question).join('\n');
+  };
+
+  it('tells a node its word with nobody’s keys; questions tell it with a doctor’s, a delegate’s or a watch’s', async () => {
+    const clinic = await openClinic();
+    await clinic.maria.records.upload({ patient: clinic.maria.keys.id, records: [about(HIV)] });
+    const { dictionary } = await ofWatch(clinic);
+    const accomplices = [await ofDoctor(clinic), await ofDelegate(clinic), dictionary];
+    const [compared, asked] = [await search(clinic, 'device'), await search(clinic, 'questions')];
+    for (const accomplice of accomplices) {
+      expect(wordsIn(accomplice, compared)).toEqual([]);
+      expect(wordsIn(accomplice, asked)).toEqual([HIV]);
+    }
+  });
+
+  it.each([
+    { matching: 'device', count: 0 },
+    // Both are of the month and category that were searched.
+    { matching: 'questions', count: 2 },
+  ] as const)('on $matching shows a node $count of two later records', async ({ matching, count }) => {
+    const clinic = await openClinic();
+    const { network, maria } = clinic;
+    const patient = maria.keys.id;
+    await maria.records.upload({ patient, records: [about(HIV)] });
+    const asked = await search(clinic, matching);
+    const height = network.height;
+    await maria.records.upload({ patient, records: [about(HIV), about(DIABETES)] });
+    const known = anchoredSince(network, height).filter(({ writer, record }) =>
+      record.tags.some((tag) => asked.includes(toHex(stateKeys.index(patient, writer, tag)))),
+    );
+    expect(known).toHaveLength(count);
+  });
+
+  it('by questions tells neither category nor month; how much is asked for shows', async () => {
+    const { network } = await openClinic();
+    const guessed = async (trials: number, categories: string[], months?: string[]): Promise<number> =>
+      guessedRight(
+        await trialsOf(trials, async (secret, trial) => {
+          // A new patient each time, whose questions nobody has seen before, and who writes in another order.
+          const { keys, records } = await admit(network, `patient ${network.height}`, 'patient');
+          const patient = keys.id;
+          const written = [about(HIV), about(HIV, 'medication', '2026-10')];
+          await records.upload({ patient, records: trial & 2 ? written : written.toReversed() });
+          const { client, seen } = watched(network, keys, { matching: 'questions' });
+          const where = {
+            categories: secret ? ['condition'] : categories,
+            ...(months === undefined ? {} : { months: secret ? [NOVEMBER] : months }),
+          };
+          await client.records.search({ patient, ...where, keywords: HIV });
+          return traitsOf(seen);
+        }),
+      );
+    expect(await guessed(TRIALS, ['medication'], ['2026-10'])).toBeLessThan(chanceIn(TRIALS));
+    // Of a whole life: the node's own index says where anything is, and the rest is as before.
+    expect(await guessed(TRIALS, ['medication'])).toBeLessThan(chanceIn(TRIALS));
+    const years = Array.from({ length: 100 }, (_, i) => `${2026 - i}`);
+    expect(await guessed(FEW, ['condition'], [NOVEMBER, ...years])).toBeGreaterThan(chanceIn(FEW));
+  });
+});
+
+describe('the condition of a running share', () => {
+  /** Alice shares one of two conditions, and later Maria's client extends the share to a new generation. */
+  const guessed = async (
+    trials: number,
+    other: { categories: string[]; months: string[] },
+  ): Promise<number> => {
+    const { network, alice, bob, administrators } = await openClinic();
+    return guessedRight(
+      await trialsOf(trials, async (secret) => {
+        const { keys, care, records } = await admit(network, `patient ${network.height}`, 'patient');
+        const patient = keys.id;
+        await administrators[0]!.care.assign(patient, alice.keys.id);
+        await care.acceptAssignment(alice.keys.id);
+        await records.upload({ patient, records: [about(HIV), about(DIABETES, 'medication', '2026-10')] });
+        const seen: Seen[] = [];
+        const { grant } = await watched(network, alice.keys, {}, seen).client.sharing.grant({
+          patient,
+          delegate: bob.keys.id,
+          ...(secret ? { categories: ['condition'], months: [NOVEMBER] } : other),
+          purpose: secret ? 'TREAT' : 'HRESCH',
+          includeNew: true,
+          expiresAtMs: network.timeMs + 60 * DAY_MS,
+        });
+        const writer = watched(network, keys, {}, seen).client;
+        await writer.care.startGeneration(patient);
+        // This record is covered by one of the two conditions only.
+        await writer.records.upload({ patient, records: [about(HIV)] });
+        expect(readRunningGrant((key) => network.state.get(key), grant)?.extensions.length).toBeGreaterThan(
+          0,
+        );
+        return traitsOf(seen);
+      }),
+    );
+  };
+
+  it('is guessed by chance by a node that sees it given, extended and written to; its padded size shows', async () => {
+    expect(await guessed(TRIALS, { categories: ['medication'], months: ['2026-10'] })).toBeLessThan(
+      chanceIn(TRIALS),
+    );
+    const wide = {
+      categories: ['medication', 'laboratory', 'vital-signs'],
+      months: ['2026-08', '2026-09', '2026-10'],
+    };
+    expect(await guessed(FEW, wide)).toBeGreaterThan(chanceIn(FEW));
+  });
+});

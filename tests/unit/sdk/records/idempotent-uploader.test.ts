@@ -1,0 +1,90 @@
+import { beforeAll, expect, it } from 'vitest';
+import { createClient } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { CATEGORIES } from '#client/clinical';
+import { send } from '../../../../dashboard/app/worker/messaging/conversation.ts';
+import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
+import { addReading } from '../../../../dashboard/app/worker/record/write-records.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import { openClinic, readings } from '../support/clinic.ts';
+import type { Clinic } from '../support/clinic.ts';
+
+let clinic: Clinic;
+/** How many answers to transactions of this many are lost from now on. */
+let lost = 0;
+beforeAll(async () => {
+  clinic = await openClinic();
+});
+
+/** The same person through a line that breaks after the node has done what it was asked. */
+function onBadLine(client: PhrClient): PhrClient {
+  const { network } = clinic;
+  const plain = network.fetchOf();
+  return createClient({
+    baseUrl: 'http://node.test',
+    genesis: network.genesisBytes,
+    nodeId: Buffer.from(client.nodeId).toString('hex'),
+    backend: client.backend,
+    keys: client.keys,
+    fetch: async (input, init) => {
+      const answer = await plain(input, init);
+      if (lost === 0 || typeof input !== 'string' || !input.endsWith('/transactions')) return answer;
+      lost -= 1;
+      throw new TypeError('fetch failed');
+    },
+  });
+}
+
+async function count(patient: PhrClient): Promise<number> {
+  const { hits } = await patient.records.search({
+    patient: patient.keys.id,
+    categories: CATEGORIES,
+    keywords: '*',
+  });
+  return hits.length;
+}
+
+it('records whose answer was lost are there once when a program sends them again', async () => {
+  const maria = onBadLine(clinic.maria);
+  const before = await count(maria);
+  const records = readings(3);
+  // Twice the same in one call is two records.
+  const all = [...records, records[0]!];
+  lost = 1;
+  await expect(maria.records.upload({ patient: maria.keys.id, records: all })).rejects.toMatchObject({
+    code: 'unreachable',
+  });
+  const again = await maria.records.upload({ patient: maria.keys.id, records: all });
+  expect(new Set(again.map(({ recordId }) => recordId.join())).size).toBe(4);
+  expect(await count(maria)).toBe(before + 4);
+  // Once answered, the same is another record.
+  await maria.records.upload({ patient: maria.keys.id, records });
+  expect(await count(maria)).toBe(before + 7);
+});
+
+it('a form that is saved again after a lost answer makes one record, for patients and doctors', async () => {
+  const contextOf = (client: PhrClient): WorkerContext =>
+    ({
+      signedIn: () => ({ client, person: {} }),
+      signal: new AbortController().signal,
+      progress: () => undefined,
+    }) as unknown as WorkerContext;
+  const [maria, alice] = [onBadLine(clinic.maria), onBadLine(clinic.alice)];
+  const before = await count(maria);
+  const reading = { code: '8867-4', value: 61, effective: '2026-11-22T08:00:00+01:00' };
+  lost = 1;
+  await expect(addReading(contextOf(maria), reading)).rejects.toMatchObject({ code: 'unreachable' });
+  await addReading(contextOf(maria), reading);
+  expect(await count(maria)).toBe(before + 1);
+  const patient = Buffer.from(maria.keys.id).toString('hex');
+  const note = { patient, title: 'Amlodipine', text: '5 mg each morning' };
+  lost = 1;
+  await expect(addNote(contextOf(alice), note)).rejects.toMatchObject({ code: 'unreachable' });
+  await addNote(contextOf(alice), note);
+  expect(await count(maria)).toBe(before + 3);
+  const message = { person: Buffer.from(alice.keys.id).toString('hex'), text: 'Since when?', answers: '' };
+  lost = 1;
+  await expect(send(contextOf(maria), message)).rejects.toMatchObject({ code: 'unreachable' });
+  await send(contextOf(maria), message);
+  expect(await count(maria)).toBe(before + 4);
+});

@@ -1,0 +1,260 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { toHex, wrapRoot } from '#crypto';
+import { readAuditCount, readNextSequence } from '#consensus/ledger';
+import { CHAIN_BLOCKS_MAX, verifyAudit } from '#client/sdk';
+import { dataLayout } from '#node/config';
+import { openJournal } from '#storage';
+import { HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
+import { phrCommandLine } from '../../../../cli/program.ts';
+import { FIRST_PAGES } from '../../../bench/dashboard/home-page-calls.ts';
+import { browser, contextOf } from '../../../bench/dashboard/worker-context.ts';
+import type { Spent } from '../../../bench/dashboard/worker-context.ts';
+import { writeLedger, writeNodeFiles } from '../../cli/node-files.ts';
+import {
+  COMMANDS,
+  FULL_COMMANDS,
+  FULL_PAGES,
+  MEGABYTES_MAX,
+  PAGES,
+  UNMEASURED,
+  WRITES,
+  WRITING_COMMANDS,
+} from './cost-budgets.ts';
+import type { Ceiling } from './cost-budgets.ts';
+import type { Task } from './measured-process.ts';
+import { openMeter } from './cost-meter.ts';
+import { readings } from '../support/clinic.ts';
+import type { FakeNetwork } from '../support/fake-network.ts';
+import { ENTRIES } from './long-lists.ts';
+import {
+  addKeys,
+  BLOCKS,
+  fillLists,
+  idleUntil,
+  IS_FULL,
+  KEYS,
+  liveLong,
+  openOldClinic,
+  RECORDS,
+} from './aged-network.ts';
+import type { OldClinic } from './aged-network.ts';
+
+/** Proofs grow with the logarithm of the state. */
+const BYTES_GROWTH_MAX = 2;
+const REQUESTS_MORE_MAX = 2;
+/** Whoever reads all blocks is noticed long before they are all there. */
+const SOME_BLOCKS = 1_000;
+const HONEST = { chainBlocksMax: CHAIN_BLOCKS_MAX };
+/** For what hangs with `AGE=full`. */
+const LONG_MS = 3_600_000;
+const ROLES: Readonly<Record<string, string>> = {
+  olga: 'patient',
+  rita: 'researcher',
+  ada: 'auditor',
+  alice: 'doctor',
+  dora: 'doctor',
+  bob: 'doctor',
+};
+
+const cwd = mkdtempSync(join(tmpdir(), 'phr-age-'));
+let clinic: OldClinic;
+let network: FakeNetwork;
+let meter: Awaited<ReturnType<typeof openMeter>>;
+let node: ReturnType<typeof writeNodeFiles>;
+const ids: Record<string, string> = {};
+const young = new Map<string, Spent>();
+
+async function spentOn([, name, open]: (typeof FIRST_PAGES)[number]): Promise<Spent> {
+  const { client, spent } = browser(network, name, {
+    backend: network.backend,
+    clock: { now: () => network.timeMs },
+  });
+  await client.signIn();
+  await open(contextOf(client));
+  return spent;
+}
+
+async function excessOf(page: (typeof FIRST_PAGES)[number]): Promise<string[]> {
+  const [old, before] = [await spentOn(page), young.get(page[0])!];
+  return [
+    ...(old.requests > before.requests + REQUESTS_MORE_MAX ? [`${old.requests} requests`] : []),
+    ...(old.bytes > before.bytes * BYTES_GROWTH_MAX ? [`${old.bytes} bytes`] : []),
+  ];
+}
+
+beforeAll(async () => {
+  clinic = await openOldClinic();
+  ({ network } = clinic);
+  ids['$record'] = toHex(await liveLong(clinic));
+  network.tampering = HONEST;
+  for (const page of FIRST_PAGES) young.set(page[0], await spentOn(page));
+  idleUntil(network, network.height + SOME_BLOCKS);
+  meter = await openMeter(network);
+  node = writeNodeFiles(network, cwd, meter.ports[0]);
+}, LONG_MS);
+afterAll(async () => {
+  await meter.close();
+  rmSync(cwd, { recursive: true });
+});
+
+test('control: a page that has to read the blocks asks more', async () => {
+  network.tampering = { ...HONEST, isWithoutDirectory: true };
+  const excess = await excessOf(FIRST_PAGES[1]!);
+  network.tampering = HONEST;
+  expect(excess).toHaveLength(2);
+});
+
+describe('with many blocks and keys', () => {
+  beforeAll(async () => {
+    // Each command on a disk with a million keys takes as long as all the rest.
+    if (!IS_FULL) writeLedger(network, node.ledger);
+    idleUntil(network, BLOCKS);
+    addKeys(network, KEYS);
+    if (IS_FULL) writeLedger(network, node.ledger);
+  }, LONG_MS);
+
+  test.each(FIRST_PAGES)('%s asks hardly more of an old network than of a young one', async (...page) => {
+    expect(await excessOf(page)).toEqual([]);
+  });
+});
+
+describe('with long lists and a long life as well', { timeout: LONG_MS }, () => {
+  const homeOf = (who: string): number => (['bob', 'rita', 'administrator 1 0'].includes(who) ? 1 : 0);
+  const urlOf = (who: string): string => `http://127.0.0.1:${meter.ports[homeOf(who)]}`;
+
+  async function over(
+    task: Task,
+    [requests, kilobytes, megabytes = MEGABYTES_MAX]: Ceiling,
+  ): Promise<string[]> {
+    const { failure, ...cost } = await meter.costOf(task);
+    const ceiling = { requests, kilobytes, megabytes };
+    const names = (['requests', 'kilobytes', 'megabytes'] as const).filter(
+      (name) => cost[name] > ceiling[name],
+    );
+    return [failure ?? [], names.map((name) => `${cost[name]} ${name}`)].flat();
+  }
+
+  beforeAll(async () => {
+    const grant = await fillLists(clinic);
+    Object.assign(ids, {
+      $grant: grant,
+      $olga: toHex(clinic.olga.keys.id),
+      $bob: toHex(clinic.bob.keys.id),
+      $dora: toHex(clinic.dora.keys.id),
+    });
+    writeFileSync(join(cwd, 'letter.txt'), 'Dear colleague');
+    writeFileSync(join(cwd, 'reading.json'), readings(1, Date.UTC(2027, 9))[0]!.resource);
+    writeFileSync(join(cwd, 'passphrase'), 'a long enough passphrase');
+    for (const who of ['olga', 'administrator 1 0']) {
+      const { root } = network.person(who);
+      writeFileSync(join(cwd, who), await wrapRoot({ root, passphrase: 'a long enough passphrase' }));
+    }
+    // A node that has run has a journal and accounts.
+    const { journal, accounts } = dataLayout(node.dataDir);
+    const votes = openJournal(journal);
+    await votes.rewrite([new Uint8Array(1)]);
+    await votes.close();
+    mkdirSync(dirname(accounts));
+    using database = new DatabaseSync(accounts);
+    database.exec('CREATE TABLE wraps (box BLOB)');
+  });
+
+  test('control: what is over a ceiling is named', async () => {
+    const words = ['status', '--config', node.config];
+    const excess = await over({ words, cwd, nowMs: network.timeMs }, [0, 0, Number.NEGATIVE_INFINITY]);
+    expect(excess.map((one) => one.split(' ')[1])).toEqual(['requests', 'kilobytes', 'megabytes']);
+  });
+
+  test('the network is as old as is said', () => {
+    const [get, patient] = [(key: Uint8Array) => network.state.get(key), clinic.olga.keys.id];
+    expect(network.height).toBeGreaterThan(BLOCKS);
+    expect(readAuditCount(get, patient)).toBe(ENTRIES);
+    expect(readNextSequence(get, patient, patient)).toBeGreaterThanOrEqual(RECORDS);
+  });
+
+  async function pageOver([who, call, given, ...ceiling]: (typeof PAGES)[number]): Promise<string[]> {
+    const input: unknown =
+      given && JSON.parse(JSON.stringify(given).replaceAll(/\$[a-z]+/g, (name) => ids[name] ?? ''));
+    const nodeId = toHex(network.nodes[homeOf(who)]!.id);
+    const session = {
+      name: who,
+      role: ROLES[who] ?? 'administrator',
+      baseUrl: urlOf(who),
+      nodeId,
+      genesis: network.genesisBytes,
+    };
+    return await over(
+      { call, input, nowMs: network.timeMs, ...(who === 'then' ? {} : { session }) },
+      ceiling,
+    );
+  }
+
+  test.for([...PAGES, ...(IS_FULL ? FULL_PAGES : [])])('%s: %s stays under its ceilings', async (page) =>
+    expect(await pageOver(page)).toEqual([]),
+  );
+
+  async function commandOver([who, line, ...ceiling]: (typeof COMMANDS)[number]): Promise<string[]> {
+    const person = [
+      '--node',
+      urlOf(who),
+      '--genesis',
+      'genesis.cbor',
+      '--keystore',
+      who,
+      '--passphrase-file',
+      'passphrase',
+    ];
+    const words = [
+      ...line.split(' '),
+      ...(who === '' ? [] : who === 'node' ? ['--config', node.config] : person),
+    ];
+    return await over({ words, cwd, nowMs: network.timeMs }, ceiling);
+  }
+
+  test.for([...COMMANDS, ...(IS_FULL ? FULL_COMMANDS : [])])(
+    '%s: phr %s stays under its ceilings',
+    async (command) => expect(await commandOver(command)).toEqual([]),
+  );
+
+  test.for([
+    ['broken off', (bytes: Buffer) => bytes.subarray(0, 0.9 * bytes.length), 850],
+    ['whole, and not renamed', (bytes: Buffer) => bytes, 100],
+    [
+      'damaged in its middle',
+      (bytes: Buffer) => bytes.fill(0, bytes.length >> 1, (bytes.length >> 1) + 64),
+      2_700,
+    ],
+    ['no audit', () => Buffer.from('something else'), 4_400],
+  ] as const)('phr audit save goes on with what holds of a part that is %s', async ([, leave, kilobytes]) => {
+    rmSync(join(cwd, 'again.cbor'), { force: true });
+    writeFileSync(join(cwd, 'again.cbor.part'), leave(readFileSync(join(cwd, 'audit.cbor'))));
+    expect(await commandOver(['olga', 'audit save --out again.cbor', 30, kilobytes])).toEqual([]);
+    const saved = new Uint8Array(readFileSync(join(cwd, 'again.cbor')));
+    expect(verifyAudit(network.backend, network.genesisBytes, saved).lines.length).toBeGreaterThanOrEqual(
+      ENTRIES,
+    );
+  });
+
+  test.for(WRITING_COMMANDS)('%s: phr %s writes under its ceilings', async (command) =>
+    expect(await commandOver(command)).toEqual([]),
+  );
+
+  test.for(WRITES)('%s: %s writes under its ceilings', async (page) =>
+    expect(await pageOver(page)).toEqual([]),
+  );
+});
+
+test('every call of a page and every command has a ceiling, or a reason why not', () => {
+  const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
+  const named = new Set([
+    ...[...PAGES, ...FULL_PAGES, ...WRITES].map(([, call]) => call),
+    ...[...COMMANDS, ...FULL_COMMANDS, ...WRITING_COMMANDS].map(([, words]) => words.split(' ')[0]),
+    ...Object.values(UNMEASURED).flatMap((names) => names.split(/\s+/)),
+  ]);
+  const all = [...HANDLERS.keys(), ...commands.map(({ name }) => name)];
+  expect(all.filter((name) => !named.has(name) && !named.has(name.replace(/\..*/, '.*')))).toEqual([]);
+});

@@ -1,0 +1,170 @@
+import {
+  deriveCompartment,
+  keywordKey,
+  linkOf,
+  recordIdOf,
+  searchTag,
+  SHORT_TAG_BYTES,
+  sha256,
+  toHex,
+  uint32,
+  writerKit,
+} from '#crypto';
+import { ANCHOR_RECORDS_MAX, readNextSequence, stateKeys, storedHashOf } from '#consensus/ledger';
+import type { PhrClient, UploadRecord } from '#client/sdk';
+import { categoryOf, clinicalMonthOf, keywordsOf } from '#client/clinical';
+import { TAG_PADDING } from '../../../../client/sdk/records/tag-padding.ts';
+import { BUNDLES, entriesOf } from '../../clinical/synthea.ts';
+import { admit, openClinic, readings } from '../support/clinic.ts';
+import type { FakeNetwork } from '../support/fake-network.ts';
+import { receiptsOver } from '../support/fake-responses.ts';
+import { grow, growAudit } from './long-lists.ts';
+
+export const BLOCKS = 50_000;
+export const KEYS = 1_000_000;
+export const RECORDS = 20_000;
+/** `AGE=full`: every record is sealed, and all that goes through the whole of records or disk has these sizes too. Minutes. */
+export const IS_FULL = process.env['AGE'] === 'full';
+const SIGNED_BLOCKS = 2_000;
+const NO_WORDS = Array.from({ length: TAG_PADDING - 1 }, (_, i) =>
+  new Uint8Array(SHORT_TAG_BYTES).with(-1, i),
+);
+const DAY_MS = 86_400_000;
+const READINGS_A_MONTH = 200;
+
+/** Who is there beside the clinic: Olga has a long life in the network, Dora is in charge of her, Rita does research. */
+export async function openOldClinic() {
+  const clinic = await openClinic();
+  const { network } = clinic;
+  await admit(network, 'ada', 'auditor');
+  const olga = await admit(network, 'olga', 'patient');
+  const dora = await admit(network, 'dora', 'doctor');
+  const rita = await admit(network, 'rita', 'researcher', 1);
+  await clinic.administrators[0]!.care.assign(olga.keys.id, dora.keys.id);
+  await olga.care.acceptAssignment(dora.keys.id);
+  return { ...clinic, olga, dora, rita };
+}
+export type OldClinic = Awaited<ReturnType<typeof openOldClinic>>;
+
+/** Olga's records, all in all so many: years of readings, and a year later a chart and some more. Gives the newest. */
+export async function liveLong({ network, olga }: OldClinic): Promise<Uint8Array> {
+  const patient = olga.keys.id;
+  const chart = entriesOf(BUNDLES[0].url).map(({ bytes, resource }): UploadRecord => {
+    const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
+    return { resource: bytes, category, month, keywords: keywordsOf(resource, { category, month }) };
+  });
+  const yearLater = network.timeMs + 365 * DAY_MS;
+  const recent = [...chart, ...readings(20, yearLater - DAY_MS)];
+  await olga.records.upload({ patient, records: recent.splice(-1) });
+  for (let left = RECORDS - 1 - recent.length, month = 0; left > 0; left -= READINGS_A_MONTH, month += 1) {
+    const [count, startMs] = [Math.min(left, READINGS_A_MONTH), Date.UTC(1990, month)];
+    if (IS_FULL)
+      await olga.records.upload({
+        patient,
+        records: readings(count, startMs, month)
+          .slice(0, count)
+          .map((one) => ({ ...one, keywords: [] })),
+      });
+    else await anchorOnly(network, olga, new Date(startMs).toISOString().slice(0, 7), count);
+  }
+  network.timeMs = yearLater;
+  return (await network.client(olga.keys).records.upload({ patient, records: recent })).at(-1)!.recordId;
+}
+
+/** Records that are listed as real ones and have no blocks: to seal one takes many times as long. Whoever opens one fails. */
+async function anchorOnly(
+  network: FakeNetwork,
+  writer: PhrClient,
+  period: string,
+  count: number,
+): Promise<void> {
+  const { backend, chainId } = network;
+  const patient = writer.keys.id;
+  const category = 'vital-signs';
+  const { seed, generation } = writer.vault.keyrings[0]!.seeds.find((one) => one.category === category)!;
+  const compartment = deriveCompartment(backend, seed, { category, generation, period });
+  const listed = keywordKey(writerKit(backend, compartment, patient, generation).ixLane, '*');
+  for (let first = 0; first < count; first += ANCHOR_RECORDS_MAX) {
+    const next = readNextSequence((key) => network.state.get(key), patient, patient);
+    const records = Array.from({ length: Math.min(ANCHOR_RECORDS_MAX, count - first) }, (_, i) => {
+      const nonce = sha256(uint32(next + i));
+      const tags = [...NO_WORDS, searchTag(listed, first + i)];
+      return { nonce, header: linkOf('dag-cbor', nonce), sequence: next + i, previous: null, tags };
+    });
+    const stored = records.map(({ nonce, header }) => ({
+      recordId: recordIdOf(patient, patient, nonce),
+      header,
+    }));
+    const receipts = receiptsOver(
+      backend,
+      storedHashOf(chainId, patient, stored),
+      network.members().slice(0, 2),
+    );
+    await writer.submit('record.anchor', { patient, records, receipts, kitSerial: 0 });
+  }
+}
+
+/** Idle blocks up to a height. To sign one takes longest, so only the newest have certificates that hold: whoever reads others fails. */
+export function idleUntil(network: FakeNetwork, height: number): void {
+  const certify = network.certify.bind(network);
+  network.certify = (header, ...rest) =>
+    IS_FULL || header.height > height - SIGNED_BLOCKS
+      ? certify(header, ...rest)
+      : {
+          height: header.height,
+          round: 0,
+          blockHash: new Uint8Array(32),
+          scheme: 1,
+          bitmap: Uint8Array.of(1),
+          signatures: [new Uint8Array(64)],
+        };
+  while (network.height < height) network.commit([]);
+  network.certify = certify;
+}
+
+/** Of other people: written into the state directly, evenly spread and in order, which takes least. */
+export function addKeys(network: FakeNetwork, count: number): void {
+  const value = uint32(count);
+  for (let first = 0; first < count; first += 10_000) {
+    const some = Array.from({ length: Math.min(10_000, count - first) }, (_, i): [Uint8Array, Uint8Array] => {
+      const key = new Uint8Array(32);
+      key.set(uint32(Math.floor(((first + i) * 2 ** 32) / count)));
+      return [key, value];
+    });
+    network.state = network.state.with(some);
+  }
+  network.commit([]);
+}
+
+/** Grants to Bob and Rita, and every list that grows with the years filled up to ENTRIES. Gives the live grant of Bob. */
+export async function fillLists({ network, olga, bob, dora, rita }: OldClinic): Promise<string> {
+  const patient = olga.keys.id;
+  const month = new Date(network.timeMs - DAY_MS).toISOString().slice(0, 7);
+  const terms = {
+    patient,
+    categories: ['vital-signs'],
+    months: [month],
+    expiresAtMs: network.timeMs + 30 * DAY_MS,
+  };
+  await olga.sharing.grant({ ...terms, delegate: rita.keys.id, purpose: 'HRESCH' });
+  const { grant } = await olga.sharing.grant({ ...terms, delegate: bob.keys.id, purpose: 'TREAT' });
+  await olga.emergencies.optIn({ patient });
+  await bob.submit('assignment.request', { patient, doctor: bob.keys.id });
+  await bob.submit('grant.request', { patient, to: patient, message: null });
+  const textCommitment = sha256(new Uint8Array(1));
+  await bob.submit('emergency.request', {
+    patient,
+    reason: 'ETREAT',
+    text: null,
+    textCommitment,
+    lifetimeMs: 3_600_000,
+  });
+  await dora.records.report(patient, [], 'search');
+  const [home, other] = [network.nodes[0]!.id, network.nodes[1]!.id];
+  grow(network, 'requests-to', patient, stateKeys.request);
+  grow(network, 'requests-from', bob.keys.id, stateKeys.request);
+  grow(network, 'assignment-requests-at', home, stateKeys.assignmentRequest);
+  grow(network, 'emergencies-at', other, stateKeys.emergency);
+  growAudit(network, patient);
+  return toHex(grant);
+}

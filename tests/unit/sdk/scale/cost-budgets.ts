@@ -1,0 +1,186 @@
+import { IS_FULL } from './aged-network.ts';
+
+/**
+ * What pages and commands may cost in the old network, signing in included: requests, kB that the node sends, MB of memory.
+ * Some 4,400 kB are the log of Olga's records, which a session reads once; 3,600 her whole audit.
+ * `$olga`, `$dora`, `$record` and `$grant` stand for ids.
+ */
+export type Ceiling = readonly [requests: number, kilobytes: number, megabytes?: number];
+
+/** Of what names none: a device with the log of 20,000 records, or a command with its share of a state. */
+export const MEGABYTES_MAX = 80;
+
+/** To make a state anew, up to 16 MiB of its rows are put in order at a time: only the disk of `AGE=full` has so many. */
+const STATE_MEGABYTES = IS_FULL ? 240 : MEGABYTES_MAX;
+
+/** Who calls, each in a new session; `then` goes on in that of the line before, where the log of records is read already. */
+type Page = readonly [who: string, call: string, input: object | undefined, ...Ceiling];
+
+const EVENTS = { groups: [], concerning: '', institution: '', fromMs: null, toMs: null };
+const [OWN, HERS, PAGE] = [{ patient: '' }, { patient: '$olga' }, { limit: 50 }];
+const SHARED = { ...HERS, grant: '$grant' };
+const NONE = undefined;
+
+export const PAGES: readonly Page[] = [
+  ['olga', 'patient.home', NONE, 60, 600],
+  ['then', 'patient.waiting', NONE, 60, 5_500],
+  ['then', 'record.latest', OWN, 20, 160],
+  ['then', 'record.newest', { ...OWN, count: 60 }, 20, 110],
+  ['then', 'record.list', { ...OWN, count: 60 }, 30, 500],
+  ['then', 'record.series', { ...OWN, code: '8867-4', months: 12 }, 20, 110],
+  ['then', 'record.open', { ...OWN, record: '$record' }, 20, 160],
+  ['then', 'record.node-view', { ...OWN, record: '$record' }, 20, 110],
+  ['then', 'record.some', { ...OWN, ids: [] }, 20, 110],
+  ['then', 'record.course', { ...OWN, record: '$record' }, 10, 80],
+  ['then', 'entry.has', { ...OWN, kind: 'allergy' }, 20, 110],
+  ['then', 'contact.people', NONE, 20, 110],
+  ['then', 'contact.conversation', { person: '$dora', count: 50 }, 30, 150],
+  ['then', 'contact.appointments', OWN, 20, 90],
+  ['then', 'patient.emergency-summary', NONE, 10, 80],
+  ['then', 'patient.emergency', NONE, 20, 80],
+  ['then', 'patient.devices', NONE, 10, 80],
+  ['then', 'patient.sealed', NONE, 20, 110],
+  ['then', 'patient.grants', NONE, 20, 110],
+  ['then', 'patient.audit', PAGE, 30, 300],
+  ['then', 'patient.line', { position: 3 }, 30, 110],
+  ['then', 'patient.institution', NONE, 10, 70],
+  // Last of its session: it goes on to write her emergency summary anew.
+  ['then', 'record.holds', OWN, 70, 4_400],
+  ['olga', 'patient.recipients', NONE, 20, 90],
+  ['olga', 'patient.requests', PAGE, 20, 180],
+  ['olga', 'patient.doctors', NONE, 20, 90],
+  ['olga', 'patient.guardians', NONE, 20, 70],
+  ['olga', 'contact.unread-advice', NONE, 10, 70],
+  ['dora', 'doctor.waiting', NONE, 40, 5_500],
+  ['then', 'doctor.home', NONE, 40, 160],
+  ['then', 'doctor.patients', NONE, 30, 120],
+  ['then', 'doctor.whose', HERS, 40, 240],
+  ['then', 'entry.misses-summary', HERS, 10, 70],
+  ['then', 'doctor.delegations', NONE, 30, 150],
+  ['then', 'record.holds', HERS, 70, 700],
+  ['then', 'record.latest', HERS, 70, 700],
+  ['dora', 'doctor.recipients', NONE, 20, 130],
+  ['bob', 'doctor.home', NONE, 40, 410],
+  ['bob', 'doctor.requests', PAGE, 40, 250],
+  ['bob', 'doctor.who-to-ask', HERS, 20, 80],
+  ['bob', 'doctor.known-patients', NONE, 20, 90],
+  ['bob', 'doctor.shared', NONE, 30, 110],
+  ['bob', 'doctor.shared-grant', { grant: '$grant' }, 30, 110],
+  ['bob', 'record.holds', SHARED, 40, 5_500],
+  ['then', 'record.open', { ...SHARED, record: '$record' }, 30, 130],
+  ['bob', 'doctor.emergencies', PAGE, 40, 260],
+  ['bob', 'doctor.emergency-place', HERS, 20, 70],
+  ['rita', 'researcher.studies', NONE, 20, 90],
+  ['rita', 'researcher.requests', NONE, 10, 70],
+  ['rita', 'researcher.accesses', PAGE, 30, 180],
+  ['administrator 1 0', 'administrator.waiting', NONE, 20, 350],
+  ['administrator 1 0', 'administrator.emergencies', PAGE, 20, 210],
+  ['administrator 0 0', 'administrator.home', NONE, 30, 130],
+  ['administrator 0 0', 'administrator.queue', NONE, 20, 70],
+  ['administrator 0 0', 'administrator.people', { role: '', ...PAGE }, 20, 100],
+  ['administrator 0 0', 'administrator.person', { id: '$olga' }, 30, 120],
+  ['administrator 0 0', 'administrator.doctors', NONE, 20, 80],
+  ['administrator 0 0', 'administrator.recoveries', NONE, 20, 70],
+  ['administrator 0 0', 'administrator.guardianships', NONE, 20, 80],
+  ['administrator 0 0', 'administrator.moves', NONE, 20, 80],
+  ['ada', 'auditor.waiting', NONE, 20, 100],
+  ['ada', 'auditor.events', { filter: EVENTS, shown: 50 }, 80, 810],
+  ['ada', 'auditor.events', { filter: { ...EVENTS, groups: ['sharing'] }, shown: 50 }, 370, 5_300],
+  ['ada', 'auditor.events', { filter: { ...EVENTS, concerning: '$olga' }, shown: 50 }, 30, 1_500],
+  ['ada', 'auditor.activity', NONE, 590, 7_500],
+  ['ada', 'auditor.emergencies', PAGE, 30, 220],
+];
+
+/** Who signs in, or `node` for the configuration of a node, or nobody. Later lines read what earlier ones wrote. */
+type Command = readonly [who: string, words: string, ...Ceiling];
+
+export const COMMANDS: readonly Command[] = [
+  ['node', 'status', 10, 70, 32],
+  ['olga', 'export --from 2027-01 --out recent.json', 40, 5_500],
+  ['', 'read recent.json', 0, 0, 32],
+  ['olga', 'audit save --out audit.cbor', 30, 4_400, 32],
+  ['', 'audit verify audit.cbor --genesis genesis.cbor', 0, 0, 32],
+  ['', 'audit export audit.cbor --genesis genesis.cbor --out audit.ndjson', 0, 0, 32],
+  ['administrator 1 0', 'emergency list --limit 50', 30, 210, 32],
+  ['administrator 1 0', 'member list', 20, 90, 32],
+  ['administrator 1 0', 'move list', 20, 70, 32],
+  ['node', 'backup create --backup backup', 0, 0, 32],
+  ['node', 'backup restore --backup backup --yes', 0, 0, STATE_MEGABYTES],
+  ['node', 'compact', 0, 0],
+  ['node', 'check', 0, 0, STATE_MEGABYTES],
+];
+
+const SHARE = {
+  delegate: '$bob',
+  categories: ['vital-signs'],
+  months: ['2027-11'],
+  purpose: 'TREAT',
+  expiresAtMs: Date.UTC(2028, 0),
+  message: '',
+};
+const ALLERGY = { kind: 'allergy', name: 'Kiwi', detail: '', severity: 'mild', since: '2009', note: '' };
+const VISIT = { what: 'Eye test', start: '2027-12-20T08:00:00Z', minutes: 45 };
+const NEW = { ...OWN, record: '' };
+
+/** Calls that write, after all that read: one for each way to the ledger that looks at what is there. */
+export const WRITES: readonly Page[] = [
+  [
+    'olga',
+    'patient.add-reading',
+    { code: '8867-4', value: 70, effective: '2027-11-02T08:00:00Z' },
+    40,
+    5_500,
+  ],
+  ['then', 'entry.save', { ...NEW, entry: { ...ALLERGY, isOver: false, isNone: false } }, 50, 400],
+  ['then', 'entry.strike', { ...OWN, record: '$record' }, 50, 260],
+  ['then', 'entry.save-appointment', { ...NEW, entry: { ...VISIT, who: '', place: '', note: '' } }, 30, 170],
+  ['then', 'contact.send', { person: '$dora', text: 'Good morning', answers: '' }, 30, 180],
+  ['then', 'patient.share', SHARE, 50, 390],
+  ['then', 'patient.revoke', { grant: '$grant' }, 30, 210],
+  ['then', 'patient.emergency-out', NONE, 10, 70],
+  ['dora', 'doctor.add-note', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 130],
+  ['then', 'doctor.delegate', { ...HERS, ...SHARE }, 70, 5_800],
+  ['then', 'record.printed', { ...HERS, records: [] }, 10, 70],
+  ['alice', 'doctor.request-access', { ...HERS, to: '$dora', message: 'For a second opinion' }, 20, 70],
+  ['administrator 0 0', 'administrator.assign', { ...HERS, doctor: '$bob' }, 10, 70],
+  ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 90],
+];
+
+export const WRITING_COMMANDS: readonly Command[] = [
+  ['olga', 'upload letter.txt', 80, 9_000],
+  ['olga', 'import reading.json --yes', 70, 5_500],
+];
+
+/** With `AGE=full` only: they open every record, or take seconds for what a line above goes through as well. */
+export const FULL_PAGES: readonly Page[] = [
+  ['rita', 'researcher.export', { protocol: '' }, 50, 5_600],
+  ['ada', 'auditor.export', { format: 'proof', ...HERS }, 50, 4_400],
+  ['olga', 'patient.audit-file', { format: 'proof' }, 30, 4_400],
+  ['olga', 'patient.download', NONE, 6_500, 50_000, 240],
+];
+export const FULL_COMMANDS: readonly Command[] = [
+  ['', 'audit compare audit.cbor audit.ndjson --genesis genesis.cbor', 0, 0, 32],
+  ['node', 'backup verify --backup backup', 0, 0, STATE_MEGABYTES],
+  ['olga', 'open', 30, 5_500],
+  ['olga', 'export --format archive --out all.tar', 1_300, 58_000],
+  ['olga', 'export --format ips --out summary.json', 1_300, 58_000],
+];
+
+/** Without a ceiling, by the reason. A call or command that is in no list of this file fails the test. */
+export const UNMEASURED: Readonly<Record<string, string>> = {
+  'about the own account or device, or the word of one node': `account.* draft.* mail.* administrator.backups
+    administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import`,
+  'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
+    administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
+  'reads the whole chain, which is what it is for': 'auditor.verify',
+  'writes as one of WRITES does, or one entry by its id': `entry.cancel-appointment contact.mark-read
+    contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
+    patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
+    patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review
+    patient.emergency-end patient.invite patient.enrol patient.revoke-device doctor.give-keys patient.renew-keys doctor.refuse-request
+    doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
+    administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
+    administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys`,
+  'reads no ledger': 'setup keys init genesis config explain doctor dashboard',
+  'runs until it is stopped': 'start gateway fhir devnet',
+};

@@ -1,0 +1,63 @@
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import type { Outcome, Task } from './measured-process.ts';
+import type { FakeNetwork } from '../support/fake-network.ts';
+
+/** What no page or command may have at any moment, its code included. */
+const HEAP_MEGABYTES_MAX = 256;
+
+export interface Cost {
+  readonly requests: number;
+  readonly kilobytes: number;
+  readonly megabytes: number;
+}
+
+/** Serves two nodes of a made-up network on this machine, and says what a task of another process costs. */
+export async function openMeter(network: FakeNetwork) {
+  let [number, requests, bytes] = [0, 0, 0];
+  const serve = async (node: number, request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const { method = 'GET', headers, url = '' } = request;
+    const sent = await buffer(request);
+    const body = headers['content-type']?.includes('json') ? sent.toString() : new Uint8Array(sent);
+    const address = `http://node.test${url.replace(/\/status$/, '/status/details')}`;
+    const answer = url.endsWith('/refusals')
+      ? Response.json({ refusals: [] })
+      : await network.fetchOf(node)(address, { method, headers: headers as HeadersInit, body });
+    const given = new Uint8Array(await answer.arrayBuffer());
+    if (headers['x-task'] === String(number)) [requests, bytes] = [requests + 1, bytes + given.length];
+    response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(given);
+  };
+  const servers = [0, 1].map((node) =>
+    // Either side stands still for seconds on a busy machine.
+    createServer({ keepAliveTimeout: 0 }, (request, response) => void serve(node, request, response)).listen(
+      0,
+      '127.0.0.1',
+    ),
+  );
+  const device = fork(new URL('measured-process.ts', import.meta.url), {
+    execArgv: ['--expose-gc', `--max-old-space-size=${HEAP_MEGABYTES_MAX}`],
+    serialization: 'advanced',
+  });
+  const ended = once(device, 'exit').then((): Outcome => ({ bytes: 0, failure: 'the process has ended' }));
+  const next = (): Promise<Outcome> =>
+    Promise.race([once(device, 'message').then(([one]) => one as Outcome), ended]);
+  await next();
+  return {
+    ports: servers.map((server) => (server.address() as AddressInfo).port),
+    async costOf(task: Task): Promise<Cost & Pick<Outcome, 'failure'>> {
+      [number, requests, bytes] = [number + 1, 0, 0];
+      device.send({ number, task });
+      const { failure, bytes: held } = await next();
+      return { failure, requests, kilobytes: Math.ceil(bytes / 1e3), megabytes: Math.ceil(held / 1e6) };
+    },
+    async close(): Promise<void> {
+      device.kill();
+      await ended;
+      for (const server of servers) server.close().closeAllConnections();
+    },
+  };
+}

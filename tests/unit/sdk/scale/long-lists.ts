@@ -1,0 +1,52 @@
+import { encode, sha256 } from '#crypto';
+import { listCountKey, listItemKey, readAudit, readCount, readItem, stateKeys } from '#consensus/ledger';
+import type { ListName } from '#consensus/ledger';
+import type { FakeNetwork } from '../support/fake-network.ts';
+
+/**
+ * The lists of an old network: more entries than anybody reads at once. They are written into the state directly, as copies
+ * of one that came through the ledger, so that it takes a second and not a day.
+ */
+export const ENTRIES = 5_000;
+
+/** The entry with another id in the place of its own. */
+function copyOf(entry: Uint8Array, id: Uint8Array, other: Uint8Array): Uint8Array {
+  const at = Buffer.from(entry).indexOf(id);
+  const copy = entry.slice();
+  copy.set(other, at);
+  return copy;
+}
+
+/** Fills a list up to ENTRIES with copies of its newest; gives the id that is newest then. */
+export function grow(
+  network: FakeNetwork,
+  list: Exclude<ListName, 'audit'>,
+  owner: Uint8Array,
+  keyOf: (id: Uint8Array) => Uint8Array,
+): Uint8Array {
+  const get = (key: Uint8Array): Uint8Array | undefined => network.state.get(key);
+  const count = readCount(get, list, owner);
+  const id = readItem(get, list, owner, count - 1)!;
+  const entry = get(keyOf(id))!;
+  const changes: [Uint8Array, Uint8Array][] = [[listCountKey(list, owner), encode([ENTRIES])]];
+  let newest = id;
+  for (let at = count; at < ENTRIES; at++) {
+    newest = sha256(encode([list, at]));
+    changes.push([listItemKey(list, owner, at), newest], [keyOf(newest), copyOf(entry, id, newest)]);
+  }
+  network.state = network.state.with(changes);
+  network.commit([]);
+  return newest;
+}
+
+/** Fills a patient's audit list with copies of its newest line, each of a transaction of its own. */
+export function growAudit(network: FakeNetwork, patient: Uint8Array, lines = ENTRIES): void {
+  const count = readCount((key) => network.state.get(key), 'audit', patient);
+  const line = network.state.get(stateKeys.audit(patient, count - 1))!;
+  const { transaction } = readAudit((key) => network.state.get(key), patient, count - 1)!;
+  const changes: [Uint8Array, Uint8Array][] = [[stateKeys.auditCount(patient), encode([lines])]];
+  for (let at = count; at < lines; at++)
+    changes.push([stateKeys.audit(patient, at), copyOf(line, transaction, sha256(encode(['audit', at])))]);
+  network.state = network.state.with(changes);
+  network.commit([]);
+}

@@ -1,0 +1,107 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import process from 'node:process';
+import { setTimeout } from 'node:timers/promises';
+import { runCli } from '#cli';
+import { createClient } from '#client/sdk';
+import type { PhrClient } from '#client/sdk';
+import { createNativeBackend } from '#crypto/native';
+import { HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
+import { contextOf } from '../../../bench/dashboard/worker-context.ts';
+import { personal } from '../support/fake-responses.ts';
+
+/** The process in which the tests of age open pages and run commands: its memory is theirs alone. */
+
+export interface PageTask {
+  readonly call: string;
+  readonly input: unknown;
+  /** Absent: the session of the page before. */
+  readonly session?: { name: string; role: string; baseUrl: string; nodeId: string; genesis: Uint8Array };
+}
+export type Task = { readonly nowMs: number } & (
+  | PageTask
+  | { readonly words: string[]; readonly cwd: string }
+);
+export interface Outcome {
+  /** The most that was in use after a collection, beyond what a process has that has done nothing. */
+  readonly bytes: number;
+  readonly failure: string | undefined;
+}
+
+const LOOK_EVERY_MS = 600;
+const QUIET_MS = 30;
+const backend = await createNativeBackend();
+let session: { client: PhrClient; role: string } | undefined;
+
+let [asked, answered] = [0, 0];
+const { fetch: send } = globalThis;
+/** The number of the task that began it: a page may go on asking long after its answer. */
+const begunBy = new AsyncLocalStorage<number>();
+globalThis.fetch = (input, init) => {
+  asked += 1;
+  const headers = new Headers(init?.headers);
+  headers.set('x-task', String(begunBy.getStore()));
+  return send(input, { ...init, headers }).finally(() => (answered += 1));
+};
+
+/** What a page has begun beside its answer is its cost too, as far as it follows without a pause. */
+async function quiet(): Promise<void> {
+  for (let seen = -1; seen !== asked || answered !== asked;) {
+    seen = asked;
+    await setTimeout(QUIET_MS);
+  }
+}
+
+function inUse(): number {
+  globalThis.gc?.();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}
+
+const IDLE_BYTES = inUse();
+
+async function open({ call, input, session: begun }: PageTask): Promise<unknown> {
+  if (begun !== undefined) {
+    const keys = personal(backend, begun.name);
+    session = { client: createClient({ ...begun, backend, keys }), role: begun.role };
+    await session.client.signIn();
+  }
+  return await HANDLERS.get(call)!(contextOf(session!.client, session!.role), input as never);
+}
+
+async function run(words: string[], cwd: string): Promise<void> {
+  let said = '';
+  const say = (text: string): void => void (said = (said + text).slice(-500));
+  const io = { out: say, err: say, cwd, signal: new AbortController().signal };
+  if ((await runCli(words, io, () => Promise.reject(new Error('no node here')))) !== 0) throw new Error(said);
+}
+
+async function outcomeOf(task: Task): Promise<Outcome> {
+  Date.now = () => task.nowMs;
+  if (!('call' in task) || task.session !== undefined) session = undefined;
+  let most = 0;
+  // By the processor's time: a busy machine is not to be made busier.
+  let since = process.cpuUsage();
+  const timer = setInterval(() => {
+    if (process.cpuUsage(since).user < 1000 * LOOK_EVERY_MS) return;
+    most = Math.max(most, inUse());
+    since = process.cpuUsage();
+  }, LOOK_EVERY_MS / 4);
+  const held: unknown[] = [];
+  let failure: string | undefined;
+  try {
+    held.push(await ('call' in task ? open(task) : run(task.words, task.cwd)));
+  } catch (error) {
+    failure = String(error);
+  }
+  await quiet();
+  clearInterval(timer);
+  const bytes = Math.max(most, inUse()) - IDLE_BYTES;
+  held.pop();
+  return { bytes, failure };
+}
+
+process.on('message', ({ number, task }: { number: number; task: Task }) => {
+  void begunBy.run(number, outcomeOf, task).then((outcome) => process.send?.(outcome));
+});
+process.on('disconnect', () => process.exit());
+process.send?.('ready');

@@ -1,0 +1,168 @@
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { concatBytes, decode, encode, toHex } from '#crypto';
+import { decodeTransaction, signTransaction } from '#consensus/ledger';
+import type { Transaction } from '#consensus/ledger';
+import type { PhrClient, SearchResult } from '#client/sdk';
+import { CATEGORIES } from '#client/clinical';
+import { failure, openClinic, readings } from '../support/clinic.ts';
+import type { Clinic } from '../support/clinic.ts';
+import { logOver, MemoryRows } from '../support/fake-record-log.ts';
+import { urlOf } from '../support/fake-responses.ts';
+
+type Anchor = Record<string, unknown> & { transaction: Uint8Array };
+const anchorIn = (bytes: Uint8Array): Anchor => decode(bytes, 1 << 22) as Anchor;
+const kindOf = (bytes: Uint8Array): string => decodeTransaction(anchorIn(bytes).transaction).transaction.kind;
+
+describe('a node that hands out the log of a patient', () => {
+  let clinic: Clinic;
+  const uploads = 4;
+
+  beforeAll(async () => {
+    clinic = await openClinic();
+    const { maria, alice } = clinic;
+    const patient = maria.keys.id;
+    for (let i = 0; i < uploads; i += 1)
+      await maria.records.upload({ patient, records: readings(3, Date.UTC(2026, 10, 2 + i), i) });
+    await alice.records.upload({ patient, records: readings(2, Date.UTC(2026, 9, 3), 9) });
+  });
+
+  beforeEach(() => {
+    clinic.network.tampering = {};
+  });
+
+  const newcomer = (node = 0): PhrClient => clinic.network.client(clinic.network.person('maria'), { node });
+  const list = (client: PhrClient): Promise<SearchResult> =>
+    client.records.search({ patient: clinic.maria.keys.id, categories: CATEGORIES, keywords: '*' });
+
+  it('gives all of it, proven, however small its answers are', async () => {
+    const { network } = clinic;
+    const whole = await list(newcomer());
+    expect([whole.hits.length, whole.complete, whole.matched]).toEqual([14, true, 'device']);
+    network.tampering.logBytesMax = 1;
+    expect((await list(newcomer(1))).hits).toEqual(whole.hits);
+  });
+
+  it('has the same anchors where an earlier version wrote them down whole', () => {
+    const { network, maria } = clinic;
+    const store = new MemoryRows(network.chain);
+    const log = logOver(network, store);
+    const { id } = maria.keys;
+    const read = (): Uint8Array[] => log.read(id, [{ writer: id, from: 0, to: 3 * uploads }], 1 << 22) ?? [];
+    let anchors = read();
+    while (anchors.length === 0) anchors = read();
+    const rows = store.range('record-log', concatBytes(id, id), uploads);
+    store.writeSoon(rows.map(([key], i) => ['record-log', key, anchors[i] ?? null]));
+    expect(rows).toHaveLength(anchors.length);
+    expect(read()).toEqual(anchors);
+  });
+
+  /** The sequence with which an anchor begins. */
+  const startOf = (bytes: Uint8Array): number => {
+    const { transaction } = decodeTransaction(anchorIn(bytes).transaction);
+    return transaction.kind === 'record.anchor' ? (transaction.body.records[0]?.sequence ?? -1) : -1;
+  };
+
+  it.each([
+    ['the newest', 3 * (uploads - 1)],
+    ['one in the middle', 3],
+    ['the oldest', 0],
+  ])('cannot leave out %s', async (_, start) => {
+    clinic.network.tampering.log = (anchors) => anchors.filter((anchor) => startOf(anchor) !== start);
+    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+  });
+
+  it('cannot leave out what is new for somebody who has the rest', async () => {
+    const { network, maria } = clinic;
+    const client = newcomer();
+    const before = await list(client);
+    await maria.records.upload({ patient: maria.keys.id, records: readings(1, Date.UTC(2026, 10, 20), 20) });
+    network.tampering.log = () => [];
+    expect(await failure(list(client))).toBe('proof-invalid');
+    network.tampering = {};
+    expect((await list(client)).hits).toHaveLength(before.hits.length + 1);
+  });
+
+  it('cannot show one twice, in another block, or somebody else’s', async () => {
+    const { network } = clinic;
+    network.tampering.log = ([first, , ...others]) => [first!, first!, ...others];
+    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+    network.tampering.log = ([first, second, ...others]) => {
+      const { header, certificate } = anchorIn(second!);
+      return [encode({ ...anchorIn(first!), header, certificate }), second!, ...others];
+    };
+    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+    const foreign = network.recordLog.read(
+      clinic.maria.keys.id,
+      [{ writer: clinic.alice.keys.id, from: 0, to: 2 }],
+      1,
+    );
+    network.tampering.log = (anchors) => [...foreign!, ...foreign!, ...anchors];
+    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+  });
+
+  it('cannot drop tags of a record, not even with the writer as accomplice', async () => {
+    const { network, maria } = clinic;
+    network.tampering.log = ([first, ...others]) => {
+      const anchor = anchorIn(first!);
+      const { transaction } = decodeTransaction(anchor.transaction);
+      if (transaction.kind !== 'record.anchor') throw new Error('no anchor');
+      const records = transaction.body.records.map((one) => ({ ...one, tags: one.tags.slice(8) }));
+      const less: Transaction = { ...transaction, body: { ...transaction.body, records } };
+      const signed = signTransaction(network.backend, less, maria.keys.sign.secretKey);
+      return [encode({ ...anchor, transaction: signed }), ...others];
+    };
+    expect(await failure(list(newcomer()))).toBe('proof-invalid');
+  });
+
+  it('cannot show a state from before the newest record', async () => {
+    const { network, maria } = clinic;
+    const client = newcomer();
+    await list(client);
+    const old = { head: network.heads.at(-1)!, state: network.state };
+    await maria.records.upload({ patient: maria.keys.id, records: readings(1, Date.UTC(2026, 10, 21), 21) });
+    await client.people.myself();
+    network.tampering.state = (_, keys) => ({ ...old.head, proof: old.state.prove(keys) });
+    expect(await failure(list(client))).toBe('stale-head');
+  });
+
+  it('that has none yet, or is from before there were logs, is asked by questions, and that is said', async () => {
+    const expected = await list(newcomer());
+    clinic.network.tampering.isWithoutLog = true;
+    const asked = await list(newcomer());
+    expect(asked.hits.map(({ recordId }) => toHex(recordId)).toSorted()).toEqual(
+      expected.hits.map(({ recordId }) => toHex(recordId)).toSorted(),
+    );
+    // Questions reach some years back, not a whole life.
+    expect([asked.matched, asked.complete]).toEqual(['questions', false]);
+  });
+
+  it('that keeps an erasure back has the record listed, and opening says that it is gone', async () => {
+    const { maria, network } = clinic;
+    const patient = maria.keys.id;
+    const [one] = await maria.records.upload({ patient, records: readings(1, Date.UTC(2026, 10, 25), 25) });
+    await maria.submit('record.erase', { patient, records: [one!.recordId] });
+    const foundBy = async (client: PhrClient) =>
+      (await list(client)).hits.find(({ recordId }) => toHex(recordId) === toHex(one!.recordId));
+    expect(await foundBy(newcomer())).toBeUndefined();
+    network.tampering = { log: (anchors) => anchors.filter((anchor) => kindOf(anchor) !== 'record.erase') };
+    const found = await foundBy(newcomer());
+    expect(await failure(newcomer().records.open(found!))).not.toBe('nothing thrown');
+  });
+
+  it('gives all of a lane that grows while it is read', async () => {
+    const { network, maria } = clinic;
+    const patient = maria.keys.id;
+    const before = (await list(newcomer())).hits.length;
+    let hasGrown = false;
+    const wire = network.fetchOf();
+    const client = network.clientOver(maria.keys, async (input, init) => {
+      if (urlOf(input).endsWith('/log') && !hasGrown) {
+        hasGrown = true;
+        await maria.records.upload({ patient, records: readings(2, Date.UTC(2026, 10, 26), 26) });
+      }
+      return await wire(input, init);
+    });
+    expect((await list(client)).hits).toHaveLength(before);
+    expect((await list(client)).hits).toHaveLength(before + 2);
+  });
+});

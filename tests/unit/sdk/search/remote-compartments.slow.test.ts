@@ -1,0 +1,75 @@
+import { beforeAll, expect, it } from 'vitest';
+import type { SearchResult } from '#client/sdk';
+import { openClinic, readings } from '../support/clinic.ts';
+import type { Clinic } from '../support/clinic.ts';
+
+let clinic: Clinic;
+const months = ['1987-03', '2026-10', '2026-11', 'all'];
+
+beforeAll(async () => {
+  clinic = await openClinic();
+  const { maria, alice } = clinic;
+  for (const [i, writer] of [maria, alice].entries()) {
+    const records = readings(12).map((record, k) => ({ ...record, month: months[(i + k) % 4]! }));
+    await writer.records.upload({ patient: maria.keys.id, records });
+  }
+});
+
+/** On a device that can not hold the log, with its requests. */
+async function search(more = {}): Promise<{ found: SearchResult; paths: string[]; tags: number[] }> {
+  const { network, maria } = clinic;
+  const client = network.client(maria.keys, { matching: 'questions' });
+  await client.signIn();
+  const before = network.requests.length;
+  const init = { patient: maria.keys.id, categories: ['vital-signs'], keywords: '*', ...more };
+  const found = await client.records.search(init);
+  const requests = network.requests.slice(before);
+  const tags = requests.filter(({ path }) => path === '/log/tags').map(({ bytes }) => bytes);
+  return { found, paths: requests.map(({ path }) => path), tags };
+}
+
+it('finds all of a life by a node’s index, proven by the counts of the ledger, in questions of a few sizes', async () => {
+  const { found, paths, tags } = await search();
+  expect([found.hits.length, found.complete, found.matched]).toEqual([24, true, 'questions']);
+  expect(paths).not.toContain('/log');
+  expect(paths.length).toBeLessThan(24);
+  const sizes = [512, 1024, 2048, 4096].map((count) => Math.ceil((count * 16 * 4) / 3) + 88);
+  expect(tags.every((bytes) => sizes.includes(bytes))).toBe(true);
+});
+
+it('does not call it all when the node keeps something back, and believes no tag that is not there', async () => {
+  const { network } = clinic;
+  network.tampering = { tags: (found) => found.fill(0, found.length / 2) };
+  const { found } = await search();
+  expect([found.complete, found.hits.length < 24]).toEqual([false, true]);
+  network.tampering = { tags: (bits) => bits.map((byte, i) => (i === 7 ? 255 : byte)) };
+  await expect(search()).rejects.toMatchObject({ code: 'proof-invalid' });
+  network.tampering = {};
+});
+
+it('finds words in the anchors of what is listed there, and notices one that the node leaves out', async () => {
+  const { network, maria } = clinic;
+  const where = { months: ['2026-10', 'all'], keywords: 'heart' };
+  const { found } = await search(where);
+  const known = await maria.records.search({
+    patient: maria.keys.id,
+    categories: ['vital-signs'],
+    ...where,
+  });
+  expect([found.matched, known.matched]).toEqual(['questions', 'device']);
+  expect(known.hits.length).toBeGreaterThan(2);
+  expect(found.hits.map(({ recordId }) => recordId)).toEqual(known.hits.map(({ recordId }) => recordId));
+  network.tampering = { log: (anchors) => anchors.slice(1) };
+  await expect(search(where)).rejects.toMatchObject({ code: 'proof-invalid' });
+  network.tampering = {};
+});
+
+it('names nothing of an erased patient, whose tags the node has forgotten', async () => {
+  const { network, maria } = clinic;
+  const patient = maria.keys.id;
+  const ask = (): Promise<Uint8Array | undefined> =>
+    network.tagIndex.find(patient, new Uint8Array(16 * 512), new AbortController().signal);
+  expect(await ask()).toEqual(new Uint8Array(64));
+  await maria.erasure.erasePerson(patient);
+  expect(await ask()).toBeUndefined();
+});

@@ -1,0 +1,92 @@
+import { fromHex, toBase64Url, toHex } from '#crypto';
+import type { NodeKeys } from '#crypto';
+import { decodeHeader } from '#consensus';
+import { decodeTransaction, validatorsAt } from '#consensus/ledger';
+import { DirectoryLists, systemClock } from '#node/runtime';
+import { DirectoryService, ServiceError } from '#node/services';
+import type { DirectoryAnswer } from '#node/services';
+import { MemoryRows } from './fake-record-log.ts';
+import type { FakeNetwork } from './fake-network.ts';
+import { answer, refusal } from './fake-responses.ts';
+import type { Body } from './fake-responses.ts';
+
+/** The directory of real nodes, which all have the same lists in memory and answer each other at once. */
+export class FakeDirectory {
+  readonly lists: DirectoryLists;
+  readonly #network: FakeNetwork;
+  readonly #services = new Map<string, DirectoryService>();
+
+  constructor(network: FakeNetwork) {
+    this.#network = network;
+    this.lists = this.open();
+  }
+
+  /** The lists of a node that has just started, with the rows that it wrote before, or without any. */
+  open(store: MemoryRows = new MemoryRows(this.#network.chain)): DirectoryLists {
+    return new DirectoryLists({
+      store,
+      clock: systemClock,
+      logger: { debug() {}, info() {}, warn() {}, error() {} },
+      height: () => this.#network.height,
+      decode: decodeTransaction,
+    });
+  }
+
+  async answer(node: NodeKeys, { lists = [], lines = 0 }: Body): Promise<Response> {
+    const { tampering } = this.#network;
+    if (tampering.isWithoutDirectory) return refusal(404, 'not-found');
+    // A real node makes its lists by itself, some blocks at a time.
+    while (this.lists.newest() === undefined);
+    try {
+      const asked = lists.map(({ list, before }) => ({ list: fromHex(list), before }));
+      const linesMax = Math.min(lines, tampering.directoryLinesMax ?? lines);
+      const honest = await this.#serviceOf(node).read({ lists: asked, lines: linesMax });
+      return answer(jsonOf(tampering.directory?.(honest) ?? honest));
+    } catch (error) {
+      if (error instanceof ServiceError) return refusal(503, error.code);
+      throw error;
+    }
+  }
+
+  #serviceOf(keys: NodeKeys): DirectoryService {
+    const network = this.#network;
+    const known = this.#services.get(toHex(keys.id));
+    if (known !== undefined) return known;
+    const service = new DirectoryService({
+      backend: network.backend,
+      keys,
+      clock: systemClock,
+      lists: this.lists,
+      validatorsAt: (height) => validatorsAt((key) => network.state.get(key), height),
+      certifiedHead: () => {
+        const head = network.heads.at(-1);
+        return head && { ...head, decoded: decodeHeader(head.header) };
+      },
+      request: async (id, _protocol, bytes, { signal }) => {
+        const other = network.nodes.find((one) => toHex(one.id) === toHex(id));
+        if (other === undefined || network.tampering.isAlone) throw new Error('away');
+        return await this.#serviceOf(other).answer(bytes, signal);
+      },
+    });
+    this.#services.set(toHex(keys.id), service);
+    return service;
+  }
+}
+
+function jsonOf({ ends, lists }: DirectoryAnswer): object {
+  return {
+    ...(ends && {
+      ends: {
+        header: toBase64Url(ends.header),
+        certificate: toBase64Url(ends.certificate),
+        root: toHex(ends.root),
+        signatures: ends.signatures.map(({ node, signature }) => ({
+          node: toHex(node),
+          signature: toBase64Url(signature),
+        })),
+        proof: toBase64Url(ends.proof),
+      },
+    }),
+    lists: lists.map(({ before, lines }) => ({ before: toHex(before), lines: lines.map(toBase64Url) })),
+  };
+}

@@ -1,0 +1,102 @@
+import { encode, fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
+import { decodeTransaction } from '#consensus/ledger';
+import { LOG_BYTES_MAX } from '#client/sdk';
+import { RecordLog, systemClock } from '#node/runtime';
+import type { LedgerStore, PrivateRow } from '#storage';
+import type { FakeNetwork } from './fake-network.ts';
+import { answer, refusal } from './fake-responses.ts';
+import type { Body } from './fake-responses.ts';
+
+/** The log of a real node, over rows in memory. */
+export function logOver(
+  network: Pick<FakeNetwork, 'chain' | 'state' | 'height'>,
+  store = new MemoryRows(network.chain),
+): RecordLog {
+  return new RecordLog({
+    store,
+    clock: systemClock,
+    logger: { debug() {}, info() {}, warn() {}, error() {} },
+    state: () => network.state,
+    height: () => network.height,
+    decode: decodeTransaction,
+  });
+}
+
+export function logAnswer(
+  { recordLog, tampering }: Pick<FakeNetwork, 'recordLog' | 'tampering'>,
+  { patient = '', lanes = [] }: Body,
+): Response {
+  const stretches = lanes.map((lane) => ({ ...lane, writer: fromHex(lane.writer) }));
+  const bytesMax = tampering.logBytesMax ?? LOG_BYTES_MAX;
+  const read = (): Uint8Array[] | undefined => recordLog.read(fromHex(patient), stretches, bytesMax);
+  let anchors = tampering.isWithoutLog ? [] : read();
+  // A real node writes its log by itself, some blocks at a time.
+  while (anchors === undefined) anchors = read();
+  if (anchors.length === 0) return refusal(404, 'not-found');
+  return new Response(encode(tampering.log?.(anchors) ?? anchors) as BodyInit);
+}
+
+export function blocksAnswer(
+  { blocks, tampering }: Pick<FakeNetwork, 'blocks' | 'tampering'>,
+  { cids = [] }: Body,
+): Response {
+  if (tampering.isWithoutBatches) return refusal(404, 'not-found');
+  const given = cids.map((cid) => {
+    const bytes = tampering.isAtHand?.(cid) === false ? undefined : blocks.get(cid);
+    return (bytes && (tampering.block?.(bytes, cid) ?? bytes)) ?? null;
+  });
+  return new Response(encode(given) as BodyInit);
+}
+
+export async function tagsAnswer(
+  { recordLog, tagIndex, tampering }: Pick<FakeNetwork, 'recordLog' | 'tagIndex' | 'tampering'>,
+  { patient = '', tags = '' }: Body,
+): Promise<Response> {
+  if (tampering.isWithoutLog) return refusal(404, 'not-found');
+  const [id, asked] = [fromHex(patient), fromBase64Url(tags)];
+  while (recordLog.read(id, [], 1) === undefined);
+  const found = await tagIndex.find(id, asked, new AbortController().signal);
+  if (found === undefined) return refusal(404, 'not-found');
+  return answer({ found: toBase64Url(tampering.tags?.(found) ?? found) });
+}
+
+/** The rows of one node in memory, beside the blocks of a chain: as much of a ledger store as a log of records uses. */
+export class MemoryRows implements Pick<LedgerStore, 'blockAt' | 'get' | 'list' | 'range' | 'writeSoon'> {
+  readonly #chain: readonly { block: Uint8Array; certificate: Uint8Array }[];
+  /** By room and key, in hex; sorted when it is read. */
+  readonly #rows = new Map<string, [key: Uint8Array, value: Uint8Array]>();
+  #sorted: string[] | undefined;
+
+  constructor(chain: readonly { block: Uint8Array; certificate: Uint8Array }[]) {
+    this.#chain = chain;
+  }
+
+  blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined {
+    return this.#chain[height - 1];
+  }
+
+  get(room: string, key: Uint8Array): Uint8Array | undefined {
+    return this.#rows.get(`${room}/${toHex(key)}`)?.[1];
+  }
+
+  range(room: string, prefix: Uint8Array, limit: number, from = prefix): [Uint8Array, Uint8Array][] {
+    this.#sorted ??= [...this.#rows.keys()].toSorted((a, b) => (a < b ? -1 : 1));
+    const [start, first] = [`${room}/${toHex(prefix)}`, `${room}/${toHex(from)}`];
+    return this.#sorted
+      .filter((name) => name.startsWith(start) && name >= first)
+      .slice(0, limit)
+      .flatMap((name) => [this.#rows.get(name) ?? []] as [Uint8Array, Uint8Array][]);
+  }
+
+  list(room: string): [Uint8Array, Uint8Array][] {
+    return this.range(room, new Uint8Array(0), this.#rows.size);
+  }
+
+  writeSoon(rows: Iterable<PrivateRow>): void {
+    for (const [room, key, value] of rows) {
+      if (value === null) this.#rows.delete(`${room}/${toHex(key)}`);
+      else this.#rows.set(`${room}/${toHex(key)}`, [key, value]);
+    }
+    this.#sorted = undefined;
+  }
+}

@@ -1,0 +1,12 @@
+import type { ReportStore } from '#client/sdk';
+
+/** Stands for a disk: it outlives the clients that are given it. */
+export function memoryStore(): ReportStore & { readonly boxes: Map<string, Uint8Array> } {
+  const boxes = new Map<string, Uint8Array>();
+  return {
+    boxes,
+    list: (prefix) => Promise.resolve(new Map([...boxes].filter(([name]) => name.startsWith(prefix)))),
+    put: (name, box) => Promise.resolve(void boxes.set(name, box)),
+    delete: (name) => Promise.resolve(void boxes.delete(name)),
+  };
+}

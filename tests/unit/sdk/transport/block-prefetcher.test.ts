@@ -1,0 +1,55 @@
+import { beforeAll, expect, it } from 'vitest';
+import { utf8 } from '#crypto';
+import type { Hit } from '#client/sdk';
+import { failure, openClinic } from '../support/clinic.ts';
+import type { Clinic } from '../support/clinic.ts';
+
+const RECORDS = 40;
+let clinic: Clinic;
+let hits: readonly Hit[];
+
+beforeAll(async () => {
+  clinic = await openClinic();
+  const { maria } = clinic;
+  const patient = maria.keys.id;
+  const records = Array.from({ length: RECORDS }, (_, i) => ({
+    resource: utf8(`record ${i}`),
+    category: 'laboratory',
+    month: 'all',
+    keywords: ['type:observation'],
+  }));
+  await maria.records.upload({ patient, records });
+  ({ hits } = await maria.records.search({ patient, categories: ['laboratory'], keywords: '*' }));
+});
+
+/** What opening all of them asks the store. */
+async function asked(): Promise<string[]> {
+  const { maria, network } = clinic;
+  const before = network.requests.length;
+  const opened = await maria.records.openAll(hits);
+  expect(new Set(opened.map(({ resource }) => new TextDecoder().decode(resource))).size).toBe(RECORDS);
+  return network.requests.slice(before).flatMap(({ path }) => (path.startsWith('/store') ? path : []));
+}
+
+it('many records are opened with two requests, and what a node keeps back is asked for by itself', async () => {
+  expect(await asked()).toEqual(['/store/read', '/store/read']);
+  const { network } = clinic;
+  const away = String(hits[3]?.header);
+  network.tampering.isAtHand = (cid) => cid !== away;
+  expect(await asked()).toEqual(['/store/read', `/store/${away}`, '/store/read']);
+  delete network.tampering.isAtHand;
+});
+
+it('a block that is another one is noticed', async () => {
+  const { maria, network } = clinic;
+  network.tampering.block = (bytes) => bytes.toReversed();
+  expect(await failure(maria.records.openAll(hits))).toBe('proof-invalid');
+  delete network.tampering.block;
+});
+
+it('a node of an earlier version gives one after the other, and is not asked again for more', async () => {
+  const { network } = clinic;
+  network.tampering.isWithoutBatches = true;
+  expect((await asked()).filter((path) => path !== '/store/read')).toHaveLength(2 * RECORDS);
+  expect(await asked()).not.toContain('/store/read');
+});
